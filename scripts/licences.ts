@@ -1,4 +1,4 @@
-/** All packages that bundles hold, and their licences. */
+/** Lists the npm packages in the bundles and collects their licences. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
@@ -11,12 +11,12 @@ interface Package {
   readonly folder: string;
 }
 
-/** The packages in what esbuild makes of these files. */
+/** Lists the packages that esbuild includes when it bundles these entry points. */
 export async function bundledPackages(root: string, entryPoints: string[]): Promise<readonly Package[]> {
   const { metafile } = await build({
     ...{ absWorkingDir: root, entryPoints, outdir: "out", bundle: true, write: false, metafile: true },
     ...{ platform: "node", logLevel: "error" },
-    // As in the package: without what makes the console's page in a checkout.
+    // As in the published package, leave out the code that builds the console page in a checkout.
     ...{ minifySyntax: true, define: { PORPOISE_CONSOLE_PAGE: '""' } },
   });
   const folders = Object.keys(metafile.inputs).flatMap(
@@ -28,7 +28,7 @@ export async function bundledPackages(root: string, entryPoints: string[]): Prom
   });
 }
 
-/** One text a package, or several packages that say the same. */
+/** Renders each distinct licence text once, under the names of the packages that use it. */
 export async function licences(root: string, entryPoints: string[]): Promise<string> {
   const texts = new Map<string, string[]>();
   for (const { name, version, license, folder } of await bundledPackages(root, entryPoints)) {

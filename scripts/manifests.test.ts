@@ -12,7 +12,7 @@ import { installManifests, isWebhook, revisionOf, type InstallInput, type Manife
 import { withAgent } from "./install/workloads";
 
 const TESTDATA = join(__dirname, "testdata");
-/** What `pepr build` of 1.1.4 wrote, certificates, token and module shortened. */
+/** The output of `pepr build` 1.1.4, with the certificates, token and module shortened. */
 const generated = loadAll(readFileSync(join(TESTDATA, "pepr-build.yaml"), "utf8")) as Manifest[];
 const crd: Manifest = {
   apiVersion: "apiextensions.k8s.io/v1",
@@ -21,7 +21,7 @@ const crd: Manifest = {
 };
 const OWN = { PORPOISE_IMAGE: "localhost/porpoise/porpoise:0.1.0" };
 const options = readOptions(OWN);
-/** A sample of package.json's: the golden file is about the form. */
+/** A sample of the rules in package.json. The golden file tests only their structure. */
 const rbac: Rbac = {
   rbac: [
     { apiGroups: ["porpoise.dev"], resources: ["mysqlclusters"], verbs: ["get", "list", "watch", "patch"] },
@@ -61,25 +61,25 @@ const isProgram = ({ kind }: Manifest) => ["ConfigMap", "Deployment"].includes(k
 test.each([
   ["install.yaml", manifests],
   ["imageless.yaml", imageless.filter(isProgram)],
-])("what is installed: %s; UPDATE_GOLDEN=1 rewrites it", (name, all) => {
+])("the installation matches the golden file %s (UPDATE_GOLDEN=1 rewrites it)", (name, all) => {
   const file = join(TESTDATA, name);
   const text = all.map((manifest) => dump(manifest, { lineWidth: -1, noRefs: true })).join("---\n");
   if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(file, text);
   expect(text).toBe(readFileSync(file, "utf8"));
 });
 
-test("without an image of ours all but the programs is the same", () => {
+test("installing without a Porpoise image changes only the ConfigMaps and Deployments", () => {
   const others = (all: readonly Manifest[]) => all.filter((one) => !isProgram(one));
   expect(others(imageless)).toEqual(others(manifests));
 });
 
-test("the webhooks come last, the kinds before what uses them", () => {
+test("CRDs are applied before the objects that use them, and webhooks last", () => {
   const kinds = manifests.map(({ kind }) => kind);
   expect(kinds.slice(-2)).toEqual(["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"]);
   expect(kinds.slice(0, 3)).toEqual(["Namespace", "CustomResourceDefinition", "CustomResourceDefinition"]);
 });
 
-test("pods roll when the bundle changes, not at each build", () => {
+test("the operator's pods restart when the bundle changes, not after every build", () => {
   const pods = (bundle: string) =>
     JSON.stringify(install({ revision: revisionOf(bundle) }).filter(({ kind }) => kind === "Deployment"));
   expect(pods("a")).toBe(pods("a"));
@@ -87,7 +87,7 @@ test("pods roll when the bundle changes, not at each build", () => {
   expect(pods("a")).not.toContain("buildTimestamp");
 });
 
-test("the controller's pod alone rolls with the agent's bundle: it brings it to running pods", () => {
+test("a new agent bundle restarts only the controller, which delivers it to running pods", () => {
   const changed = (agent: string) =>
     withAgent(manifests, revisionOf(agent)).filter((one, i) => one !== manifests[i]);
   expect(changed("a").map(({ metadata }) => metadata.name)).toEqual(["pepr-porpoise-watcher"]);
@@ -95,14 +95,14 @@ test("the controller's pod alone rolls with the agent's bundle: it brings it to 
   expect(JSON.stringify(changed("a"))).not.toBe(JSON.stringify(changed("b")));
 });
 
-test("everything is labelled as the installation's: uninstall and prune go by it", () => {
+test("every installed object has the label that uninstall and prune select by", () => {
   expect(
     manifests.filter(({ metadata }) => metadata.labels?.["app.kubernetes.io/part-of"] !== "porpoise"),
   ).toEqual([]);
   expect(Object.keys(PART_OF)).toEqual(["app.kubernetes.io/part-of"]);
 });
 
-test("a kind is never Helm's to remove", () => {
+test("every CRD is annotated so that Helm keeps it", () => {
   const kinds = manifests.filter(({ kind }) => kind === "CustomResourceDefinition");
   expect(kinds.map(({ metadata }) => metadata.annotations?.["helm.sh/resource-policy"])).toEqual([
     "keep",
@@ -118,7 +118,7 @@ interface WebhookScope {
 const webhooksOf = (list: readonly Manifest[]) =>
   list.filter(isWebhook).flatMap((manifest) => manifest["webhooks"] as WebhookScope[]);
 
-test("webhooks that refuse when nobody answers are asked for our kinds alone, never in kube-system or our own namespace", () => {
+test("the webhooks fail closed, match only Porpoise's kinds, and skip kube-system and pepr-system", () => {
   const webhooks = webhooksOf(manifests);
   expect(webhooks).toHaveLength(2);
   for (const webhook of webhooks) {
@@ -132,7 +132,7 @@ test("webhooks that refuse when nobody answers are asked for our kinds alone, ne
   }
 });
 
-test("the pods' class has a quota: without one GKE makes no pod of it", () => {
+test("the operator's priority class has the ResourceQuota that GKE requires", () => {
   const classes = manifests
     .filter(({ kind }) => kind === "Deployment")
     .map((one) => (one["spec"] as DeploymentSpec).template.spec["priorityClassName"]);
@@ -154,7 +154,7 @@ interface ServiceSpec {
   readonly ports: readonly { readonly port: number; readonly targetPort: number | string }[];
 }
 
-test("webhooks at another port: the Service leads each pod to its own, so that none is missed while they change", () => {
+test("the Service targets the webhook port by name, so that all pods stay reachable while the port changes", () => {
   const moved = install({ options: readOptions({ ...OWN, PORPOISE_WEBHOOK_PORT: "10250" }) });
   const of = (kind: string, list: readonly Manifest[]) =>
     list.find((one) => one.kind === kind && one.metadata.name === "pepr-porpoise")?.["spec"];
@@ -170,13 +170,13 @@ test("webhooks at another port: the Service leads each pod to its own, so that n
       { containerPort: 8081, name: "metrics" },
     ]),
   );
-  // The release of before has the port by the same name.
+  // The previous release uses the same port name.
   expect(
     containers.map((one) => one?.env?.find(({ name }) => name === "PORPOISE_WEBHOOK_PORT")?.value),
   ).toEqual([undefined, "10250"]);
 });
 
-test("a drain passes whatever the number of replicas", () => {
+test("the admission disruption budget allows a drain with any number of replicas", () => {
   const budgets = manifests.filter(({ kind }) => kind === "PodDisruptionBudget").map(({ spec }) => spec);
   expect(budgets).toEqual([
     {
@@ -186,7 +186,7 @@ test("a drain passes whatever the number of replicas", () => {
   ]);
 });
 
-describe("for two namespaces only", () => {
+describe("an installation that watches two namespaces", () => {
   const limited = install({ options: readOptions({ ...OWN, PORPOISE_NAMESPACES: "shop, retail,shop" }) });
   const rights = (list: readonly Manifest[], kind: string) =>
     list
@@ -196,13 +196,13 @@ describe("for two namespaces only", () => {
         resources: (rules as { resources: string[] }[]).flatMap(({ resources }) => resources),
       }));
 
-  test("webhooks are asked there and nowhere else", () => {
+  test("calls the webhooks only for those namespaces", () => {
     expect(webhooksOf(limited).map(({ namespaceSelector }) => namespaceSelector.matchExpressions)).toEqual(
       Array(2).fill([{ key: "kubernetes.io/metadata.name", operator: "In", values: ["retail", "shop"] }]),
     );
   });
 
-  test("no right outside but on what has no namespace, and on the installation's own", () => {
+  test("has no permissions elsewhere, except on cluster-scoped resources and in its own namespace", () => {
     const clusterWide = rights(limited, "ClusterRole").flatMap(({ resources }) => resources);
     expect(new Set(clusterWide)).toEqual(
       new Set(
@@ -215,13 +215,13 @@ describe("for two namespaces only", () => {
     expect([...where].sort()).toEqual(["pepr-system", "retail", "shop"]);
   });
 
-  test("in each of them what the account has everywhere else", () => {
+  test("has the same permissions in a watched namespace as a cluster-wide installation", () => {
     const wide = rights(manifests, "ClusterRole").find(({ at }) => at === "/pepr-porpoise-watcher")!;
     const there = rights(limited, "Role").find(({ at }) => at === "retail/pepr-porpoise-watcher")!;
     expect(there.resources).toEqual(wide.resources.filter((one) => !NO_NAMESPACE.includes(one)));
   });
 
-  test("both Deployments know", () => {
+  test("passes the namespaces to both Deployments", () => {
     const known = limited
       .filter(({ kind }) => kind === "Deployment")
       .map((manifest) =>
@@ -230,7 +230,7 @@ describe("for two namespaces only", () => {
     expect(known).toEqual([true, true]);
   });
 
-  test("a name that is none is refused", () => {
+  test("rejects invalid and reserved namespace names", () => {
     for (const wrong of ["Retail", "a b", "kube-system", "pepr-system"])
       expect(() => readOptions({ PORPOISE_NAMESPACES: wrong })).toThrow(`got ${wrong}`);
   });
@@ -255,7 +255,7 @@ const clientsOf = (list: readonly Manifest[]) =>
 const path = (list: readonly Manifest[]) =>
   JSON.stringify(list).match(/"PEPR_API_PATH","value":"([^"]+)"/)?.[1];
 
-test("no key, no certificate, no URL of this build: applied again, the manifests interrupt nothing", () => {
+test("the manifests contain no build-specific key, certificate or URL, so reapplying them interrupts nothing", () => {
   expect(manifests.filter(({ kind }) => kind === "Secret")).toEqual([]);
   expect(clientsOf(manifests)).toEqual([
     { path: "/mutate/porpoise", caBundle: undefined },
@@ -264,7 +264,7 @@ test("no key, no certificate, no URL of this build: applied again, the manifests
   expect(path(manifests)).toBe("porpoise");
 });
 
-/** What a former release has set. */
+/** Builds the webhook configurations as a previous release installed them. */
 const before = (url: string, caBundle?: string): Manifest[] =>
   manifests.filter(isWebhook).map((manifest) => {
     const webhooks = (manifest["webhooks"] as Client[]).map((webhook) => ({
@@ -280,12 +280,12 @@ const before = (url: string, caBundle?: string): Manifest[] =>
     return { ...manifest, webhooks };
   });
 
-test("a first installation takes everything as it was built", () => {
+test("a first installation applies the manifests unchanged", () => {
   expect(keepUrl(manifests, [])).toEqual(manifests);
   expect(manifests.map((manifest) => keepTrust(manifest, undefined))).toEqual(manifests);
 });
 
-test("a release keeps CA and URL of the one before: no write fails in between", () => {
+test("an upgrade keeps the previous release's webhook CA and URL, so that no request fails", () => {
   const installed = before("token-of-old", "T0xE");
   const kept = keepUrl(manifests, installed);
   const applied = kept.filter(isWebhook).map((manifest, i) => keepTrust(manifest, installed[i]));
@@ -296,7 +296,7 @@ test("a release keeps CA and URL of the one before: no write fails in between", 
   expect(path(kept)).toBe("token-of-old");
 });
 
-test("trusted is a webhook whose CA was told", () => {
+test("a webhook counts as trusted once it has a CA bundle", () => {
   expect(before("porpoise").map(isTrusted)).toEqual([false, false]);
   expect(before("porpoise", "T0xE").map(isTrusted)).toEqual([true, true]);
 });

@@ -1,6 +1,6 @@
 /**
- * From what `pepr build` writes to what Porpoise installs. Pure. The parts, with the finding behind each
- * correction, are in install/.
+ * Transforms the output of `pepr build` into the manifests that Porpoise installs. The other files in this
+ * folder explain each correction.
  */
 import { createHash } from "node:crypto";
 import { packageConfigMap, piecesOf } from "../api/wire/packages";
@@ -30,28 +30,32 @@ import { PRIORITY_CLASS, deployment, withAgent } from "./install/workloads";
 export { MODULE, NAMESPACE, isWebhook, type Manifest } from "./install/manifest";
 
 export interface InstallInput {
-  /** What `pepr build` wrote, object by object. */
+  /** The objects that `pepr build` wrote. */
   readonly generated: readonly Manifest[];
-  /** Our CustomResourceDefinitions: nobody else applies them. */
+  /** Porpoise's CustomResourceDefinitions, which nothing else applies. */
   readonly crds: readonly Manifest[];
-  /** package.json's rules. */
+  /** The RBAC rules from package.json. */
   readonly rbac: Rbac;
-  /** Names the module's bundle (revisionOf): pods roll when it changes, not at every build. */
+  /**
+   * The module bundle's hash (`computeBundleRevision`). Pods restart when it changes, not after every build.
+   */
   readonly revision: string;
-  /** Our programs, for whom there is no image of ours. */
+  /** The packed bundles, for installations without a Porpoise image. */
   readonly packages?: readonly PackedPrograms[];
   readonly options: InstallOptions;
 }
 
-/** Names a program by its text. */
 export const revisionOf = (text: string): string =>
   createHash("sha256").update(text).digest("hex").slice(0, 16);
 
-/** Everything to install, in the order in which it is applied: webhooks last, when somebody answers them. */
+/**
+ * Builds all objects in the order in which they are applied. Webhooks come last, when pods can serve them.
+ */
 export function installManifests(input: InstallInput): Manifest[] {
   const { generated, crds, rbac, revision, packages = [], options } = input;
-  // Of Pepr's: not its roles (one account for both parts, no `list`, the right to change CRDs), and no
-  // Secret: the module is in our image (1 MiB limit), certificate and URL would be others at each build.
+  // Pepr's roles are dropped: they use one account for both Deployments, lack `list` and allow changing CRDs.
+  // Its Secrets are dropped too: the module exceeds the 1 MiB limit, and the certificate and URL would change
+  // with every build.
   const of = (...kinds: string[]) => generated.filter(({ kind }) => kinds.includes(kind));
   const all = [
     ...of("Namespace").map(advised),
@@ -70,15 +74,15 @@ export function installManifests(input: InstallInput): Manifest[] {
   return all.map(labelled);
 }
 
-/** What an installation is made of besides its options. */
+/** The inputs of an installation, apart from its options. */
 export interface Parts extends Omit<InstallInput, "options"> {
-  /** Of the agent in our image, where that was built with these parts. */
+  /** The revision of the agent in the Porpoise image, if the image came from the same build. */
   readonly agent?: string;
 }
 
 export function manifestsOf({ agent, ...parts }: Parts, options: InstallOptions): Manifest[] {
   const manifests = installManifests({ ...parts, options });
-  // Where the agent comes in a package, the pod names that.
+  // If the agent comes from ConfigMaps, the pod template already identifies it by their names.
   return options.image === "" || agent === undefined ? manifests : withAgent(manifests, agent);
 }
 
@@ -87,7 +91,7 @@ const packageObjects = (all: PackedPrograms): Manifest[] =>
     packageConfigMap(piece, { data: all.contents[at] ?? "", namespace: NAMESPACE }),
   );
 
-/** What uninstall and prune go by. */
+/** Adds the labels by which uninstall and prune find the objects. */
 function labelled(manifest: Manifest): Manifest {
   const { metadata, kind } = manifest;
   const release = kind === "Deployment" && { [RELEASE]: version };
@@ -95,8 +99,8 @@ function labelled(manifest: Manifest): Manifest {
 }
 
 /**
- * Pepr's Services lead to its own port alone; its figures stay 0 there, ours are on a port of their own. Of
- * the controller nobody wants anything else, and its network policy allows nothing else.
+ * Pepr's Services expose only Pepr's port, whose metrics stay at 0. Porpoise serves its metrics on a separate
+ * port. That is the only port the controller needs, and the only one that its network policy allows.
  */
 function withMetrics(manifest: Manifest): Manifest {
   const webhooks = { name: "https", port: 443, targetPort: WEBHOOK_PORT_NAME };
@@ -105,7 +109,7 @@ function withMetrics(manifest: Manifest): Manifest {
   return { ...manifest, spec: { ...(manifest["spec"] as object), ports } };
 }
 
-/** With a kind go all its objects: Helm must not remove it. */
+/** Deleting a CRD deletes all its objects, so Helm must never remove one. */
 function kept(manifest: Manifest): Manifest {
   const { metadata } = manifest;
   const annotations = { ...metadata.annotations, "helm.sh/resource-policy": "keep" };
@@ -116,13 +120,13 @@ const admissionBudget: Manifest = {
   apiVersion: "policy/v1",
   kind: "PodDisruptionBudget",
   metadata: { name: MODULE, namespace: NAMESPACE },
-  // Not minAvailable: with one replica that would block each drain of its node for ever.
+  // With a single replica, minAvailable would block every drain of its node indefinitely.
   spec: { maxUnavailable: 1, selector: { matchLabels: PODS.admission } },
 };
 
 /**
- * Where an administrator limits the pods of a system's class (GKE does), a namespace has such pods only with
- * a quota that names the class. Far more than ever are.
+ * Some clusters, such as GKE, admit pods of a system priority class only in namespaces with a quota for that
+ * class. The limit is far higher than Porpoise needs.
  */
 const criticalPods: Manifest = {
   apiVersion: "v1",

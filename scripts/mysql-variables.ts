@@ -1,15 +1,19 @@
 /**
- * Asks a real mysqld which options it takes, and writes api/generated/variables-<series>.json.
+ * Queries a real mysqld for its options and writes api/generated/variables-<series>.json. Run it as root for
+ * each new MySQL patch release. Pass the directory of an unpacked MySQL image, or / for the mysqld on the
+ * PATH:
  *
- *   npx tsx scripts/mysql-variables.ts <root> root = directory an engine image was unpacked into; needs root
- *   PATH=~/.cache/porpoise/mysql-8.0.33/bin:$PATH npx tsx scripts/mysql-variables.ts / another series
+ * npx tsx scripts/mysql-variables.ts <root>
+ * PATH=~/.cache/porpoise/mysql-8.0.33/bin:$PATH npx tsx scripts/mysql-variables.ts /
  *
- * Nothing here is typed from the manual: `mysqld --verbose --help` says what may stand in my.cnf, a running
- * server says which of them SET GLOBAL takes (error 1238 = only at start), performance_schema their types and
- * ranges, and --validate-config which take no value and so cannot be set in a map. What an enumeration or a
- * set may be is asked by number: mysqld takes those too, and --help prints the name. Run it again for a new
- * patch of MySQL. Servers before 9.1 tell no types: an option has that of 9.7. Of such a series the file has
- * what differs from 9.7 alone.
+ * Nothing is copied from the MySQL manual:
+ * - `mysqld --verbose --help` lists the options that my.cnf can contain.
+ * - SET GLOBAL shows which are dynamic. Error 1238 means that a restart is needed.
+ * - performance_schema gives types and ranges. Servers before 9.1 report no types, so those of 9.7 are used.
+ * - --validate-config shows which options take no value and so cannot be set in a map.
+ * - Enumeration and set values are probed by number, because --help then prints their names.
+ *
+ * The file for an older series contains only the differences from 9.7.
  */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -17,10 +21,10 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import newest from "../api/generated/variables-9.7.json";
 
-/** Plugins that every instance of ours loads: without them their options would be unknown. */
+/** The plugins that every instance loads. Without them, mysqld would not list their options. */
 const PLUGINS = "semisync_source.so;semisync_replica.so;mysql_clone.so";
 
-/** Runs inside a chroot with a private /tmp: the engine's directory stays as it was. */
+/** Runs in a chroot with a private /tmp, so that the unpacked image is not modified. */
 const ASK = `
 set -eu
 D="--no-defaults --user=root --secure-file-priv=NULL"
@@ -65,7 +69,7 @@ function main(root: string): void {
   const work = mkdtempSync(path.join(tmpdir(), "variables-"));
   try {
     writeFileSync(path.join(work, "listed.txt"), listedBefore());
-    // What 9.7 takes with a value an older server does, too.
+    // An option that takes a value in 9.7 also takes one in older servers.
     const names = Object.keys(NEWEST).map((name) => name.replaceAll("_", "-"));
     writeFileSync(path.join(work, "known.txt"), `${names.join("\n")}\n`);
     const mounted = `mount --bind '${work}' '${root}/tmp' && exec chroot '${root}' bash -c "$ASK"`;
@@ -88,7 +92,7 @@ function main(root: string): void {
 
 const NEWEST: Readonly<Record<string, string>> = newest.options;
 
-/** Names and types of those whose words are asked for, where the server does not say which they are. */
+/** Lists the enumeration and set options of 9.7, for servers that do not report types. */
 function listedBefore(): string {
   const types: Record<string, string> = { enum: "Enumeration", set: "Set" };
   return Object.entries(NEWEST)
@@ -99,10 +103,10 @@ function listedBefore(): string {
     .join("");
 }
 
-/** conda-forge builds without it, MySQL's makers with it. */
+/** Oracle's builds have this option, but conda-forge's do not. */
 const OF_BUILD = "innodb_numa_interleave";
 
-/** Those that 9.7 does not have, or has otherwise, and those that it alone has. */
+/** Returns the options that only 9.7 has (`without`), and those that 9.7 lacks or defines differently. */
 function difference(options: Readonly<Record<string, string>>) {
   return {
     without: Object.keys(NEWEST).filter((name) => options[name] === undefined && name !== OF_BUILD),
@@ -110,7 +114,7 @@ function difference(options: Readonly<Record<string, string>>) {
   };
 }
 
-/** "online int 1 100000", "restart bool", "online enum FULL,MINIMAL", … by option name with underscores. */
+/** Maps option names, with underscores, to descriptions such as "online int 1 100000" or "restart bool". */
 function optionsOf(read: (file: string) => string): Record<string, string> {
   const fixed = new Set([...read("set.err").matchAll(/ERROR (?:1238|1228) .*?'([^']+)'/g)].map((m) => m[1]));
   const types = new Map(rows(read("meta.txt"), "\t").map(([name = "", ...type]) => [name, type]));
@@ -137,7 +141,7 @@ const TYPES: Readonly<Record<string, string>> = {
   ...{ bool: "Boolean", int: "Integer", number: "Numeric", enum: "Enumeration", set: "Set", text: "" },
 };
 
-/** What 9.7 says of it; of an option that it does not have, what its range says. */
+/** Uses the option's type in 9.7, or infers it from the range if 9.7 does not have the option. */
 function typeBefore(name: string, [, most]: readonly string[]): string {
   const known = NEWEST[name]?.split(" ")[1];
   return known === undefined ? (Number(most) > 0 ? "Integer" : "") : (TYPES[known] ?? "");
@@ -149,13 +153,16 @@ const rows = (text: string, separator: string): string[][] =>
     .split("\n")
     .map((line) => line.split(separator));
 
-/** Type with what it may be. Without a range or a list the option is text: any value is MySQL's to judge. */
+/**
+ * Formats a type with its allowed values. An option without a range or list is text, which only MySQL
+ * validates.
+ */
 function typeOf([type = "", least = "", most = ""]: readonly string[] = [], values = ""): string {
   if (type === "Boolean") return "bool";
   const ranged: Record<string, string> = { Integer: "int", Numeric: "number" };
   if (ranged[type] && least !== "" && most !== "") return `${ranged[type]} ${least} ${most}`;
   const listed: Record<string, string> = { Enumeration: "enum", Set: "set" };
-  // A set of switches ("index_merge=on,...") is text too.
+  // A set of flags ("index_merge=on,...") also counts as text.
   const words = [...new Set(values.split(/[,;]/))].filter((word) => /^(?!NOT_USED)[\w-]+$/.test(word));
   return listed[type] && words.length > 0 ? `${listed[type]} ${words.join(",")}` : "text";
 }

@@ -1,4 +1,4 @@
-/** What a package has that `npm pack` makes: manifest, chart, and both commands as one program. */
+/** Builds the contents of the npm package: the manifest, the chart, and one bundle for both commands. */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build as bundle } from "esbuild";
@@ -11,14 +11,14 @@ import { licences } from "./licences";
 
 const FOLDER = join(ROOT, "dist", "cli");
 
-/** It is within cli/main.ts as a text. */
+/** The console page, which is embedded in the cli/main.ts bundle as a string. */
 const PAGE = "cli/console/page/main.tsx";
 
-/** Programs that come in the manifest. */
+/** The entry points of the bundles in the manifest. */
 const IN_PODS = ["pepr.ts", "agent/main.ts", "agent/supervisor/main.ts", "backup/main.ts"];
 
 async function prepare(): Promise<void> {
-  // A package is the same for everybody: what whoever packs it has exported is not in it.
+  // The package must not depend on the environment in which it is built.
   for (const name of Object.keys(process.env)) if (name.startsWith("PORPOISE_")) delete process.env[name];
   process.env["PORPOISE_IMAGE"] = "";
   build();

@@ -1,4 +1,4 @@
 #!/usr/bin/env node
-// `npx pepr`: npm runs the bin of this very package before that of node_modules. See pepr.ts.
+// `npx pepr` runs this file, because npm prefers the package's own bin to node_modules. See pepr.ts.
 "use strict";
 require("../bin/runSource.cjs")(require.resolve("./pepr.ts"));

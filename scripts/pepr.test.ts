@@ -10,19 +10,19 @@ test.each([
   [["deploy", "-i", "r/porpoise:1", "-y"], { command: "deploy", image: "r/porpoise:1" }],
   [["deploy", "--image=r/porpoise:1", "--yes", "--force"], { command: "deploy", image: "r/porpoise:1" }],
   [["build", "--custom-image", "r/p:1"], { command: "build", image: "r/p:1" }],
-])("ours: %j", (args, wanted) => expect(readCommand(args)).toEqual(wanted));
+])("the pepr wrapper handles %j", (args, wanted) => expect(readCommand(args)).toEqual(wanted));
 
 test.each([[["monitor"]], [["kfc", "crd"]], [["build", "--help"]], [["--version"]], [[]]])(
-  "Pepr's: %j",
+  "the pepr wrapper passes %j to Pepr",
   (args) => expect(readCommand(args)).toBeUndefined(),
 );
 
 test.each([[["build", "-M", "admin"]], [["deploy", "-i"]], [["build", "-z", "chart"]]])(
-  "refused: %j",
+  "the pepr wrapper rejects %j",
   (args) => expect(() => readCommand(args)).toThrow(`got ${args[1]}`),
 );
 
-test("npx takes the checkout's own bin before node_modules; npm packs no symbolic link", () => {
+test("bin/pepr is a symbolic link to the wrapper, so that npx runs it and npm pack omits it", () => {
   const link = join(ROOT, config.bin.pepr);
   expect(lstatSync(link).isSymbolicLink()).toBe(true);
   expect(realpathSync(link)).toBe(realpathSync(join(ROOT, "scripts/pepr.cjs")));

@@ -1,6 +1,7 @@
 /**
- * `npx pepr build` and `npx pepr deploy` do the same as `make build` and `make deploy`. Pepr's own manifests
- * would interrupt writes at each deploy, and lack rights (docs/adr/0003). Every other command goes to Pepr.
+ * Makes `npx pepr build` and `npx pepr deploy` equivalent to `make build` and `make deploy`. Pepr's own
+ * manifests would interrupt writes at each deployment, and lack permissions (docs/adr/0003). All other
+ * commands are passed to Pepr.
  */
 import { spawnSync } from "node:child_process";
 import { build, isBuilt, peprCli, ROOT } from "./build";
@@ -13,10 +14,13 @@ export interface PeprCommand {
 }
 
 const IMAGE_FLAGS = ["-i", "--image", "--custom-image"];
-/** Options by which Pepr does not ask before it deploys; this command never asks. */
+/** Flags that suppress Pepr's confirmation prompt. This wrapper never prompts. */
 const NO_MATTER = ["-y", "--yes", "-f", "--force"];
 
-/** What was asked for; undefined = Pepr's own business. @throws on an option that ours would not obey. */
+/**
+ * Returns undefined for commands that Pepr should handle. @throws on a flag that the wrapper does not
+ * support.
+ */
 export function readCommand(args: readonly string[]): PeprCommand | undefined {
   const [command, ...rest] = args;
   if ((command !== "build" && command !== "deploy") || rest.includes("--help") || rest.includes("-h"))
@@ -54,7 +58,7 @@ async function main(): Promise<void> {
   if (wanted.command === "deploy") process.exitCode = await porpoise("install");
 }
 
-// Also when npx has started it, by way of pepr.cjs.
+// npx starts this file through pepr.cjs.
 if (require.main?.filename.endsWith("pepr.cjs")) {
   main().catch(fail);
 }

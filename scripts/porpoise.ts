@@ -1,6 +1,6 @@
 /**
- * `porpoise` in a checkout: it installs what is built here. In the package that `npm pack` makes its program
- * is cli/porpoise/main.ts.
+ * The `porpoise` command in a checkout, which installs the local build. The npm package uses
+ * cli/porpoise/main.ts instead.
  */
 import { runPorpoise } from "../cli/porpoise/run";
 import { version } from "../package.json";
@@ -10,7 +10,7 @@ import { builtManifests } from "./build";
 export const porpoise = (...line: readonly string[]): Promise<number> =>
   runPorpoise(line, { version, manifestsFor: builtManifests });
 
-// Also by way of bin/porpoise, which npm links.
+// npm's link starts this file through bin/porpoise.cjs.
 if (require.main === module || require.main?.filename.endsWith("porpoise.cjs")) {
   void porpoise(...process.argv.slice(2)).then((code) => {
     process.exitCode = code;

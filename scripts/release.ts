@@ -1,9 +1,9 @@
 /**
- * `make release`: dist/release has what a release page offers, and SHA256SUMS of it. IMAGES=no leaves the
- * images out, which take the network and many minutes.
+ * `make release`: writes the release files and their SHA256SUMS to dist/release. IMAGES=no skips the images,
+ * which need the network and take many minutes.
  *
- * The same sources give the same bytes, with the same Node.js and npm. Images are the exception: they have
- * Debian's packages of the day, which the list of contents names.
+ * The output is reproducible with the same Node.js and npm. The images are the exception, because they
+ * contain Debian's current packages. The software bill of materials (SBOM) lists their versions.
  */
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -31,7 +31,7 @@ import {
 } from "./release/contents";
 
 const FOLDER = join(ROOT, "dist", "release");
-/** What is made on the way. */
+/** Holds intermediate files. */
 const SCRATCH = join(ROOT, "dist", ".release");
 const FILES = fileNames(version);
 const ARCHITECTURES: readonly Architecture[] = ["amd64", "arm64"];
@@ -62,7 +62,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** npm builds what it packs, manifest and chart among it. */
+/** `npm pack` runs the build, which also produces the manifest and the chart. */
 async function writeInstallation(): Promise<void> {
   await run("npm", ["pack", "--pack-destination", FOLDER], { cwd: ROOT, timeoutMs: 1_800_000 });
   copyFileSync(join(ROOT, "dist/porpoise.yaml"), join(FOLDER, FILES.manifest));

@@ -1,13 +1,13 @@
 /**
- * The commands of docs/testing.md, as `make` runs them: `scripts/test.ts unit`. All parts run even when one
- * fails. The last line counts: `N passed, N failed`.
+ * Runs the test commands of docs/testing.md for `make`, for example `scripts/test.ts unit`. All stages run
+ * even if one fails. The last line has the totals: `N passed, N failed`.
  */
 import { lastLine, summary, type Result } from "./test/counts";
 import { partsOf, type Step } from "./test/parts";
 import { endWithUs } from "./test/run";
 import { fail } from "./fail";
 
-/** CI ends a run after 90 minutes: what is not done shortly before fails, and is named. */
+/** CI kills a run after 90 minutes. Steps time out shortly before that, so that the summary can name them. */
 const CI_MINUTES = 84;
 
 const minutesSince = (from: number): number => (Date.now() - from) / 60_000;
@@ -32,7 +32,7 @@ async function performAloud({ name, run }: Step, minutes: number): Promise<Resul
   return { ...(await run(minutes)), name, minutes: minutesSince(from) };
 }
 
-/** Beside others: what it printed comes whole, at its end. */
+/** Prints a step's output only when it finishes, so that concurrent steps do not interleave. */
 async function performQuietly({ name, run }: Step, minutes: number): Promise<Result> {
   const from = Date.now();
   const outcome = await run(minutes, (output) => console.log(`\n== ${name}\n${output}`.trimEnd()));

@@ -1,6 +1,6 @@
 /**
- * What every kind's schema has, whoever writes it. The API server's own opinion is in
- * test/process/admission.test.ts.
+ * Checks the conventions that every CRD schema follows. test/process/admission.test.ts tests the schemas
+ * against a real API server.
  */
 import { readFileSync, readdirSync } from "node:fs";
 import path from "node:path";
@@ -19,7 +19,7 @@ interface Whole extends Crd {
   };
 }
 
-/** Every schema below this one with its path. */
+/** Yields every nested schema with its path. */
 function* below(schema: Schema, at: string): Generator<readonly [string, Schema]> {
   for (const [name, one] of Object.entries(schema.properties ?? {})) {
     yield [`${at}.${name}`, one];
@@ -35,25 +35,24 @@ function* below(schema: Schema, at: string): Generator<readonly [string, Schema]
   }
 }
 
-/** Keys without a value: what YAML makes of "{ description: Why, in one word. }". */
+/** Yields keys without a value, which YAML produces from "{ description: Why, in one word. }". */
 function* emptyKeys(value: unknown, at: string): Generator<string> {
   if (value === null) yield at;
   if (typeof value !== "object" || value === null) return;
   for (const [key, one] of Object.entries(value)) yield* emptyKeys(one, `${at}.${key}`);
 }
 
-/** A property of a property. */
 const at = (schema: Schema, ...names: readonly string[]): Schema =>
   names.reduce((one, name) => one.properties?.[name] ?? {}, schema);
 
-/** How CEL says that a field keeps its value. One that may be absent must not appear or go either. */
+/** Builds the CEL rule for an immutable field. An optional field must not be added or removed either. */
 function keeps(name: string, { required = [], properties = {} }: Schema): string {
   const [now, before] = [`self.${name}`, `oldSelf.${name}`];
   if (required.includes(name) || properties[name]?.default !== undefined) return `${now} == ${before}`;
   return `has(${now}) == has(${before}) && (!has(${now}) || ${now} == ${before})`;
 }
 
-/** The fields of a schema that are cannot be changed after creation by a rule of it, with that rule. */
+/** Lists a schema's immutable fields with their rules. */
 const fixedBy = (schema: Schema): (readonly [name: string, rule: string])[] =>
   (schema["x-kubernetes-validations"] ?? []).flatMap(({ rule, fieldPath = "", message = "" }) =>
     /^spec\.\S+: cannot be changed after creation/.test(message) && /^\.\w+$/.test(fieldPath)
@@ -61,30 +60,30 @@ const fixedBy = (schema: Schema): (readonly [name: string, rule: string])[] =>
       : [],
   );
 
-test("there are nine kinds", () => {
+test("every kind that defines conditions has a CRD, and no other kind does", () => {
   expect(crds.map(({ spec }) => spec.names.kind).sort()).toEqual(Object.keys(CONDITIONS_OF).sort());
 });
 
 describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", ({ kind, crd }) => {
   const fields = [...below(schemaOf(crd), "")].filter(([at]) => !at.startsWith(".metadata"));
 
-  test("is listed with its kin, has a short name, and a status that only its controller writes", () => {
+  test("has the porpoise category, one short name and a status subresource", () => {
     expect(crd.spec.names.categories).toContain("porpoise");
-    // kubectl takes a category before a short name: `kubectl get mysql shop` would look for users named shop,
-    // too.
+    // kubectl prefers a category to a short name, so `kubectl get mysql shop` would otherwise also look for
+    // users named shop.
     expect(crd.spec.names.categories?.includes("mysql") === true).toBe(kind === "MySQLCluster");
     expect(crd.spec.names.shortNames).toHaveLength(1);
     expect(crd.spec.versions[0]?.subresources?.status).toEqual({});
   });
 
-  test("has a sentence about every field", () => {
+  test("describes every field with a sentence", () => {
     const bare = fields.filter(
       ([at, { description = "" }]) => !/(\[\]|\{\})$/.test(at) && !/^\S.*\.$/s.test(description.trim()),
     );
     expect(bare.map(([at]) => at)).toEqual([]);
   });
 
-  test("says of every list how it is merged", () => {
+  test("declares a list type for every string list in the spec", () => {
     const lists = fields.filter(([at, { type }]) => type === "array" && at.startsWith(".spec."));
     const silent = lists.filter(
       ([, schema]) => !("x-kubernetes-list-type" in schema) && schema.items?.type === "string",
@@ -92,7 +91,7 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
     expect(silent.map(([at]) => at)).toEqual([]);
   });
 
-  test("bounds every list and map: the API server refuses rules that could cost too much", () => {
+  test("bounds every list and map, so that CEL rules stay within the API server's cost limit", () => {
     const open = fields.filter(([at, schema]) => {
       const isMap = typeof schema.additionalProperties === "object";
       const bound = isMap ? "maxProperties" : "maxItems";
@@ -101,7 +100,7 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
     expect(open.map(([at]) => at)).toEqual([]);
   });
 
-  test("holds each field that cannot be changed after creation, also against being added or taken away", () => {
+  test("prevents immutable fields from being changed, added or removed", () => {
     const parents = fields.filter(([, schema]) => fixedBy(schema).length > 0);
     const wrong = parents.flatMap(([path, schema]) =>
       fixedBy(schema)
@@ -115,7 +114,7 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
         .map(({ fieldPath = "", message }) => [`${path}${fieldPath}`.slice(1), message]),
     );
     const instead = kind === "MySQLCluster" ? "cluster" : kind;
-    // Where the first data came from means nothing to a follower.
+    // A replica cluster does not help with changing the bootstrap data.
     const way = (field = "") =>
       kind === "MySQLCluster" && !/dataSource|bootstrap/.test(field)
         ? "Create a replica cluster (replicaOf) and promote it"
@@ -125,7 +124,7 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
     );
   });
 
-  test("lets no more be changed afterwards than it says", () => {
+  test("has exactly the mutable fields that its description lists", () => {
     const spec = at(schemaOf(crd), "spec");
     const said = /Only (.+) can be changed after creation/s.exec(spec.description ?? "")?.[1];
     if (said === undefined) return;
@@ -138,7 +137,7 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
     expect([...emptyKeys(crd, "")].map((at) => at.slice(at.indexOf(".openAPIV3Schema")))).toEqual([]);
   });
 
-  test("knows the phases, and conditions by their vocabulary", () => {
+  test("lists its phases and documents only known condition types", () => {
     const phases = at(schemaOf(crd), "status", "phase").enum ?? [];
     expect(phases.length).toBeGreaterThan(1);
     const condition = at(schemaOf(crd), "status", "conditions").items ?? {};

@@ -1,4 +1,7 @@
-/** examples/monitoring/: rules and dashboards for those whom no controller tells (docs/monitoring.md). */
+/**
+ * Generates examples/monitoring/: rules and dashboards for users who install them without the controller
+ * (docs/monitoring.md).
+ */
 import { dump } from "js-yaml";
 import { CLUSTER } from "../../capabilities/monitoring/dashboards/cluster";
 import { CONTROLLER_DASHBOARD } from "../../capabilities/monitoring/dashboards/controller";
@@ -29,7 +32,7 @@ export function monitoringFiles(): ReadonlyMap<string, string> {
   ]);
 }
 
-/** For the Prometheus operator: what belongs to no single cluster. */
+/** Builds the Prometheus Operator objects that do not belong to a single cluster. */
 function installation(): object[] {
   const metadata = { name: "porpoise", namespace: CONTROLLER.namespace };
   const apps = { key: "app", operator: "In", values: [CONTROLLER.app, "pepr-porpoise"] };

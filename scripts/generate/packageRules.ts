@@ -1,5 +1,6 @@
 /**
- * package.json with the rules that follow from the declared rights, one a line; its other text stays. Pure.
+ * Rewrites the RBAC rules in package.json from the declared permissions, one rule per line. Other text is
+ * kept.
  */
 import type { Rbac } from "../install/accounts";
 import { rulesFrom, type Rule } from "../install/rules";
@@ -19,7 +20,7 @@ export function withRules(text: string, { controller, admission }: DeclaredRight
 const linesOf = (rules: readonly Rule[]): string =>
   rules.map((rule) => `\n      ${inOneLine(rule)}`).join(",");
 
-/** As the formatter would leave it: `{ "verbs": ["get", "list"] }`. */
+/** Matches the formatter's style: `{ "verbs": ["get", "list"] }`. */
 const inOneLine = (rule: Rule): string =>
   JSON.stringify(rule, undefined, 1)
     .replace(/\n\s*/g, " ")

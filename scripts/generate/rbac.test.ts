@@ -18,17 +18,17 @@ const RULES = [
   { apiGroups: ["porpoise.dev"], resources: ["mysqlusers/status"], verbs: ["patch"] },
 ];
 
-test("what several features declare of a kind is one rule, and kinds with the same verbs share one", () => {
+test("merges permissions on one kind into one rule, and combines kinds with the same verbs", () => {
   expect(rulesFrom(rights)).toEqual(RULES);
 });
 
-test("the page has each right with its reason, those to the same objects together", () => {
+test("the RBAC page lists each permission with its purpose, grouped by resource", () => {
   const page = rbacPage({ controller: rights, admission: [] });
   expect(page).toContain("| core | pods | get | looks at them |\n| core | pods | delete | restarts them |");
   expect(page).toContain("| core, in pepr-system | secrets named own | get | looks at them |");
 });
 
-test("package.json has them one a line, and keeps its other text", () => {
+test("writes one RBAC rule per line into package.json and keeps its other text", () => {
   const before = `{
   "pepr": {
     "rbac": [

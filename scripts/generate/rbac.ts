@@ -1,6 +1,6 @@
 /**
- * docs/rbac.md: what each account may do in Kubernetes, and what for, as the code declares it; and the Role
- * of a cluster's pods. Pure.
+ * Generates docs/rbac.md from the permissions and reasons that the code declares, and from the Role of a
+ * cluster's pods.
  */
 import type { V1Role } from "@kubernetes/client-node";
 import type { Right } from "../../api/kinds/rights";
@@ -10,13 +10,14 @@ import { scopesOf, STORES } from "../install/accounts";
 import { MODULE, NAMESPACE, WATCHER } from "../install/manifest";
 import { rulesFrom, type Rule } from "../install/rules";
 
-/** What the controller's code and admission's declare. */
 export interface DeclaredRights {
   readonly controller: readonly Right[];
   readonly admission: readonly Right[];
 }
 
-/** API group and resources of a rule, as the page has them → what the pods do with it. */
+/**
+ * The purpose of each rule in the pods' Role, keyed by its API group and resources as the page prints them.
+ */
 const PODS: Readonly<Record<string, string>> = {
   "core pods named shop-0-0": "label themselves with their role",
   "discovery.k8s.io endpointslices named shop-primary, shop-replicas":
@@ -27,7 +28,7 @@ const PODS: Readonly<Record<string, string>> = {
   "porpoise.dev mysqlclusters named shop": "read the UID that their events are about",
 };
 
-/** The whole page, not yet formatted. */
+/** Renders the page as unformatted Markdown. */
 export function rbacPage({ controller, admission }: DeclaredRights): string {
   return `# RBAC rules
 
@@ -86,7 +87,7 @@ interface ExplainedRule extends Rule {
   readonly why: string;
 }
 
-/** One line for each right, those to the same objects together. */
+/** Returns one row per permission, sorted so that rows for the same resources are adjacent. */
 function explained(rights: readonly Right[]): readonly ExplainedRule[] {
   const rules = rights.flatMap((right) => rulesFrom([right]).map((rule) => ({ ...rule, why: right.why })));
   const keyOf = ({ apiGroups, resourceNames, resources }: Rule) =>
@@ -94,7 +95,7 @@ function explained(rights: readonly Right[]): readonly ExplainedRule[] {
   return rules.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }
 
-/** Where a rule of an account holds, if it is not in the namespaces that Porpoise manages. */
+/** Describes a rule's scope, unless it is the watched namespaces. */
 function placeOf(rule: Rule): string {
   const { cluster, watched } = scopesOf([rule]);
   if (cluster.length > 0) return ", no namespace";
@@ -117,7 +118,7 @@ const groupsOf = ({ apiGroups }: Rule): string => apiGroups.map((group) => group
 const resourcesOf = ({ resources, resourceNames }: Rule): string =>
   resources.join(", ") + (resourceNames === undefined ? "" : ` named ${resourceNames.join(", ")}`);
 
-/** @throws Error for a rule without a reason */
+/** @throws Error if a rule has no documented purpose. */
 function rulesOfPods(): readonly ExplainedRule[] {
   const metadata = { name: "shop", namespace: "default", uid: "" };
   const place = { name: "shop", namespace: "default", cluster: { metadata } } as ClusterPlace;

@@ -1,10 +1,7 @@
-/**
- * docs/api.md from the CRDs: every field with its type, default and meaning, as the API server knows them.
- */
+/** Generates docs/api.md from the CRDs, with the type, default and description of every field. */
 import { schemaOf, type Crd, type Schema } from "./schema";
 import { isNumberOrString } from "./types";
 
-/** The whole page. */
 export function referenceOf(crds: readonly Crd[]): string {
   return [
     "# API reference",
@@ -89,7 +86,7 @@ function typeName(schema: Schema): string {
   return schema.type ?? "any";
 }
 
-/** Each rule's message; where it is an expression, its text with … for what the object fills in. */
+/** Lists the messages of all validation rules in a schema. */
 function rules(schema: Schema): string[] {
   const own = (schema["x-kubernetes-validations"] ?? []).map(
     ({ message, messageExpression = "" }) => message ?? sentence(messageExpression),
@@ -98,7 +95,7 @@ function rules(schema: Schema): string[] {
   return [...own, ...below.flatMap((one) => (one === undefined ? [] : rules(one)))];
 }
 
-/** The texts of an expression in their order; what stands between and within them, the object fills in. */
+/** Joins the string literals of a CEL message expression, with … in place of each computed value. */
 function sentence(expression: string): string {
   const texts: string[] = [];
   let depth = 0;

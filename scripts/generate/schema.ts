@@ -44,8 +44,8 @@ export function schemaOf(crd: Crd): Schema {
 }
 
 /**
- * What the API server fills in below this schema: its own default, overlaid with those of its properties.
- * Undefined when there is none.
+ * Computes the value that the API server fills in: the schema's default merged with those of its properties.
+ * Returns undefined if there is no default.
  */
 export function defaultsOf(schema: Schema): unknown {
   if (schema.properties === undefined || schema.default === undefined) return schema.default;

@@ -1,20 +1,20 @@
 /**
- * TypeScript from a CRD's schema: plain readonly interfaces, string-literal unions for enums, and the
- * defaults as a constant. Own code because api/ imports nothing, and kubernetes-fluent-client's output
- * extends a class of its own and turns enums into names like `The97` (docs/design/pepr.md, Types).
+ * Generates TypeScript from a CRD schema: readonly interfaces, string-literal unions for enums, and a
+ * constant with the defaults. kubernetes-fluent-client's generator is unsuitable, because api/ must not
+ * import its base class and it gives enum values names such as `The97` (docs/design/pepr.md, Types).
  */
 import { defaultsOf, schemaOf, type Crd, type Schema } from "./schema";
 
 /**
- * A schema cannot say "string, number or boolean", nor "number or string" where the number has a fraction;
- * our CRDs say it by no type at all, the latter with a maxLength, and admission checks it.
+ * A schema cannot express "string, number or boolean", or "fractional number or string". The CRDs omit the
+ * type for both, and add a maxLength for the latter. Admission checks the values.
  */
 const SCALAR = "string | number | boolean";
 export const isNumberOrString = (schema: Schema): boolean =>
   schema["x-kubernetes-int-or-string"] === true ||
   (schema.type === undefined && schema.maxLength !== undefined);
 
-/** The text of api/generated/<kind>.ts, not yet formatted. */
+/** Renders the unformatted text of api/generated/<kind>.ts. */
 export function typesOf(crd: Crd, source: string): string {
   const { kind } = crd.spec.names;
   const { spec = {}, status = {} } = schemaOf(crd).properties ?? {};
@@ -23,7 +23,7 @@ export function typesOf(crd: Crd, source: string): string {
   writeInterface(out, `${kind}Status`, status);
   writeDefaulted(out, `${kind}Spec`, spec);
   out.push(`/** The defaults of the schema, as the API server fills them in. */`);
-  // A spec with a required field has no default of its own; its fields have theirs all the same.
+  // A spec with a required field has no default itself, but its fields still have defaults.
   const defaults = defaultsOf({ ...spec, default: spec.default ?? {} });
   out.push(`export const ${kind}Defaults = ${JSON.stringify(defaults, null, 2)} as const;\n`);
   return out.join("\n");
@@ -37,7 +37,7 @@ function writeInterface(out: string[], name: string, schema: Schema): void {
   out.push(`${comment(schema, "")}export interface ${name} {\n${lines.join("\n")}\n}\n`);
 }
 
-/** The same with every field present that has a default: what `withDefaults` returns. */
+/** Writes the variant of an interface in which every field with a default is required. */
 function writeDefaulted(out: string[], name: string, schema: Schema): void {
   const defaulted = Object.entries(schema.properties ?? {}).filter(
     ([, property]) => property.default !== undefined,

@@ -1,19 +1,20 @@
 /**
- * Accounts and their rights. There are two, since every pod can reach admission, which only reads a little,
- * and none reaches the controller, which writes. The rules are those of package.json. Pure.
+ * Builds the ServiceAccounts and their roles from the rules in package.json. There are two accounts: any pod
+ * can reach admission, which has only limited read access, whereas the controller writes but accepts no
+ * requests.
  */
 import type { Right } from "../../api/kinds/rights";
 import { MODULE, NAMESPACE, WATCHER, type Manifest } from "./manifest";
 import { rulesFrom, type Rule } from "./rules";
 
 export interface Rbac {
-  /** Of the controller. */
+  /** The controller's rules. */
   readonly rbac: readonly Rule[];
-  /** Of the admission pods. */
+  /** The admission pods' rules. */
   readonly rbacAdmission: readonly Rule[];
 }
 
-/** What of ours has no namespace: cannot be granted by a Role. */
+/** Resources that a namespaced Role cannot grant access to. */
 const CLUSTER_SCOPED = new Set([
   "storageclasses",
   "priorityclasses",
@@ -25,7 +26,7 @@ const CLUSTER_SCOPED = new Set([
   "validatingwebhookconfigurations",
 ]);
 
-/** Of both accounts (docs/design/pepr.md, HTTPS server). */
+/** Both accounts need these permissions (docs/design/pepr.md, HTTPS server). */
 export const STORES: readonly Right[] = [
   {
     apiVersion: "pepr.dev/v1",
@@ -42,17 +43,16 @@ export const STORES: readonly Right[] = [
   },
 ];
 
-/** Rules of one account by where they hold. */
 export interface Scopes {
-  /** Kinds without a namespace. */
+  /** Rules for cluster-scoped resources. */
   readonly cluster: readonly Rule[];
-  /** The namespaces that Porpoise looks after. */
+  /** Rules for the namespaces that Porpoise watches. */
   readonly watched: readonly Rule[];
-  /** pepr-system: single objects of the installation itself. */
+  /** Rules for the installation's own objects in pepr-system. */
   readonly own: readonly Rule[];
 }
 
-/** Where each rule holds. One that names objects of a namespaced kind is about the installation's own. */
+/** A rule that names specific namespaced objects is taken to refer to the installation's own objects. */
 export function scopesOf(rules: readonly Rule[]): Scopes {
   const part = (isCluster: boolean): Rule[] =>
     rules.flatMap((rule) => {
@@ -67,7 +67,9 @@ export function scopesOf(rules: readonly Rule[]): Scopes {
   };
 }
 
-/** Accounts, roles and bindings; Roles in `namespaces` instead of a ClusterRole where there are any. */
+/**
+ * Builds the accounts, roles and bindings. If `namespaces` is not empty, namespaced rules become Roles there.
+ */
 export function accounts(rbac: Rbac, namespaces: readonly string[]): Manifest[] {
   return [
     ...account(MODULE, scopesOf(rbac.rbacAdmission), namespaces),
@@ -85,7 +87,7 @@ function account(name: string, scopes: Scopes, namespaces: readonly string[]): M
   ];
 }
 
-/** Role and binding of an account in a namespace, or ClusterRole and binding without one. */
+/** Builds a Role and its binding, or a ClusterRole and its binding if there is no namespace. */
 function granted(name: string, rules: readonly Rule[], namespace?: string): Manifest[] {
   const group = "rbac.authorization.k8s.io";
   const apiVersion = `${group}/v1`;

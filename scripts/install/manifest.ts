@@ -1,4 +1,4 @@
-/** What an installation is made of, and what it is made from. Names that others rely on are here. */
+/** The types and well-known names of an installation. */
 import { LABEL } from "../../api/kinds/labels";
 import type { ImageOptions } from "../../api/mysql/images";
 import { MODULE, NAMESPACE, TLS_SECRET, WEBHOOK_KINDS } from "../../capabilities/installation/names";
@@ -11,56 +11,57 @@ export interface Manifest {
     readonly namespace?: string;
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
-    /** Of an installed object. */
+    /** Present only on objects that were read from the cluster. */
     readonly resourceVersion?: string;
   };
   readonly [field: string]: unknown;
 }
 
-/** The options of an installation; an image that is absent is the controller's own default. */
+/** The options of an installation. The controller uses its default for any image that is not set. */
 export interface InstallOptions extends ImageOptions {
   readonly image: string;
-  /** Namespaces that Porpoise looks after; empty = all. */
+  /** The namespaces to watch. An empty list means all. */
   readonly namespaces: readonly string[];
-  /** DNS domain of the Kubernetes cluster; absent = cluster.local. */
+  /** The DNS domain of the Kubernetes cluster. Defaults to cluster.local. */
   readonly clusterDomain?: string;
   /** TCP ports at which the API server may be reached, for the network policies. */
   readonly apiServerPorts: readonly number[];
-  /** Networks from which the API server calls the webhooks (10.0.0.0/28); empty = any address may. */
+  /** CIDR ranges from which the API server calls the webhooks. An empty list allows any address. */
   readonly apiServerAddresses: readonly string[];
-  /** Where the admission pods take the API server's requests. */
+  /** The port on which the admission pods serve the webhooks. */
   readonly webhookPort: number;
-  /** Adds the right to pods with a fixed user, which OpenShift wants. */
+  /** Grants the permission that OpenShift requires for pods with a fixed user ID. */
   readonly openshift: boolean;
 }
 
 export { MODULE, NAMESPACE, TLS_SECRET, WEBHOOK_KINDS };
 /**
- * The last part of the webhooks' URL. Pepr makes a new one at each build, which interrupts requests during
- * each release. It is no secret, since every error of the API server shows it. Pepr checks this path alone:
- * every client that reaches the port gets answers, which may contain members, health and sizes of clusters in
- * any namespace, and no Secret.
+ * The last segment of the webhook URL. Pepr generates a new one for each build, which would interrupt
+ * requests during every upgrade. It is not a secret, because the API server's errors show it. Pepr checks
+ * nothing else, so any client that reaches the port gets responses. They can reveal the members, health and
+ * sizes of clusters in any namespace, but no Secrets.
  */
 export const API_PATH = "porpoise";
-/** Deployment, Service and account of the controller. */
+/** The name of the controller's Deployment, Service and ServiceAccount. */
 export const WATCHER = `${MODULE}-watcher`;
-/** Binding of OpenShift's own role (openshift.ts). */
+/** The name of the RoleBinding in openshift.ts. */
 export const OPENSHIFT = `${MODULE}-openshift`;
 
 /**
- * On every object of the installation. Other objects may have it, too: `isInstalled` decides what is removed.
+ * Every installed object has this label. Other objects can have it too, so `belongsToInstallation` decides
+ * what is removed.
  */
 export const PART_OF = { "app.kubernetes.io/part-of": "porpoise" } as const;
 
-/** On both Deployments: the version of Porpoise, which an image's tag does not always tell. */
+/** Records the Porpoise version on both Deployments, because an image tag does not always show it. */
 export const RELEASE = "app.kubernetes.io/version";
 
-/** Rights in the namespaces that Porpoise looks after; the rest has no namespace or is in its own. */
+/** All other installed kinds are cluster-scoped or in the operator's namespace. */
 const ELSEWHERE = ["Role", "RoleBinding"];
 
 /**
- * True for the objects of an installation, of this release or another: prune and uninstall remove nothing
- * else. The label alone is not enough, since an application may have it, too.
+ * Recognises the objects that any Porpoise release installs. Prune and uninstall remove nothing else. The
+ * label alone is not enough, because an application can have it too.
  */
 export function isInstalled({
   kind,
@@ -73,25 +74,27 @@ export function isInstalled({
   return isLabelled && isPlace && kind !== "Secret" && [MODULE, WATCHER, OPENSHIFT].includes(name);
 }
 
-/** Service and PodDisruptionBudget and NetworkPolicy select by these, which Pepr puts on its pods. */
+/**
+ * The labels that Pepr puts on its pods. Services, disruption budgets and network policies select by them.
+ */
 export const PODS = {
   admission: { app: MODULE, "pepr.dev/controller": "admission" },
   watcher: { app: WATCHER, "pepr.dev/controller": "watcher" },
 } as const;
 
-/** The default. */
 export const WEBHOOK_PORT = 3000;
-/** The Service uses it by name, so that each pod is reached at its own port while an upgrade changes it. */
+/**
+ * The Service targets the port by name, so that all pods stay reachable while an upgrade changes its number.
+ */
 export const WEBHOOK_PORT_NAME = "https";
 export const METRICS_PORT = 8081;
 
-/** True for the objects that send requests to the module. */
 export function isWebhook({ kind }: Pick<Manifest, "kind">): boolean {
   return (WEBHOOK_KINDS as readonly string[]).includes(kind);
 }
 
 /**
- * Namespaces without webhooks: a controller that is down must not delay its own recovery, nor that of
- * Kubernetes.
+ * The webhooks skip these namespaces, so that an operator outage cannot delay the recovery of Kubernetes or
+ * of the operator itself.
  */
 export const NEVER: readonly string[] = ["kube-system", NAMESPACE];

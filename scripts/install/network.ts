@@ -1,7 +1,6 @@
 /**
- * Network policies: which connections our pods accept and may make. All others are refused where the
- * cluster's network enforces policies. The API server has no label and often no pod: it is allowed by port.
- * Pure.
+ * Builds the network policies of the operator's pods. Where policies are enforced, all other traffic is
+ * denied. The API server has no label and is often not a pod, so it is allowed by port.
  */
 import { AGENT_PORT } from "../../api/wire/agent";
 import { LABEL, MANAGER } from "../../api/kinds/labels";
@@ -37,8 +36,8 @@ export interface Traffic {
 const tcp = (port: number): Port => ({ protocol: "TCP", port });
 
 /**
- * DNS wherever it listens: a node-local cache is no pod. OpenShift's pods have it at 5353, behind the
- * Service's 53.
+ * Allows DNS to any address, because a node-local cache is not a pod. OpenShift's DNS pods listen on 5353
+ * behind the Service's port 53.
  */
 const dns: Traffic = {
   ports: [53, 5353].flatMap((port) => [{ protocol: "UDP", port }, tcp(port)]),
@@ -49,17 +48,14 @@ export type NetworkOptions = Pick<
   "apiServerPorts" | "apiServerAddresses" | "namespaces" | "webhookPort"
 >;
 
-/**
- * Policies of the admission pods and of the controller's; `namespaces`: those that Porpoise looks after,
- * empty = all.
- */
+/** Builds one policy for the admission pods and one for the controller. */
 export function networkPolicies(options: NetworkOptions): Manifest[] {
   const { apiServerPorts, namespaces } = options;
   const apiServer: Traffic = { ports: apiServerPorts.map(tcp) };
   const agents: Traffic = {
     to: [
       {
-        // Without it, pods of our own namespace alone: no agent would be reached.
+        // Without a namespace selector, the rule would match only the operator's namespace and no agent.
         namespaceSelector: namespaces.length > 0 ? { matchExpressions: [oneOf(namespaces)] } : {},
         podSelector: { matchLabels: { [LABEL.managedBy]: MANAGER } },
       },
@@ -73,8 +69,7 @@ export function networkPolicies(options: NetworkOptions): Manifest[] {
       egress: [dns, apiServer],
     }),
     policy(WATCHER, PODS.watcher, {
-      // Nobody asks it for anything but its probes and metrics; Pepr listens on the webhooks' port all the
-      // same.
+      // The controller serves only probes and metrics, although Pepr also listens on the webhook port.
       ingress: [{ ports: [tcp(METRICS_PORT)] }],
       egress: [dns, apiServer, agents],
     }),
@@ -82,9 +77,9 @@ export function networkPolicies(options: NetworkOptions): Manifest[] {
 }
 
 /**
- * Requests of the API server, which may be anywhere unless somebody knows better. Where the port is another
- * than the default, pods of before have the default until they are replaced. By number: some networks pass
- * over a port's name.
+ * Allows webhook requests from any address, unless the API server's addresses are configured. The default
+ * port stays open, because old pods use it until they are replaced. Ports are given by number, because some
+ * network plugins ignore port names.
  */
 function webhooks({ webhookPort, apiServerAddresses }: NetworkOptions): Traffic {
   const ports = [...new Set([WEBHOOK_PORT, webhookPort])].map(tcp);
