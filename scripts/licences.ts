@@ -37,7 +37,7 @@ export async function licences(root: string, entryPoints: string[]): Promise<str
   }
   const line = "-".repeat(80);
   const all = [...texts].map(([text, names]) => `${names.join(", ")}\n\n${text}\n`);
-  return `Porpoise holds these packages, under their own licences.\n\n${all.join(`\n${line}\n\n`)}`;
+  return `Porpoise includes the following packages under their own licences.\n\n${all.join(`\n${line}\n\n`)}`;
 }
 
 function textIn(folder: string): string | undefined {

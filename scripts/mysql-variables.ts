@@ -45,7 +45,7 @@ sed -n '/^Variables (--variable/,$p' /tmp/help.txt | sed -n 's/^\\([a-z][a-z0-9-
   if grep -qx -- "$option" /tmp/known.txt; then continue; fi
   if mysqld $D --validate-config --$option=1 2>&1 | grep -q "cannot take an argument"; then echo $option; fi
 done >/tmp/flags.txt
-# The word for a number, as --help prints it; nothing when mysqld does not take it.
+# Prints the name that --help shows for a numeric value, or nothing if mysqld rejects the value.
 word() { mysqld $D --datadir=/tmp/data --plugin-load-add="${PLUGINS}" --$1=$2 --verbose --help 2>/dev/null \\
   | sed -n '/^Variables (--variable/,$p' | sed -n "s/^$1  *\\(.*[^ ]\\) *$/\\1/p"; }
 (grep -E '\\s(Enumeration|Set)\\s' /tmp/meta.txt || cat /tmp/listed.txt) | while read name type rest; do
@@ -55,7 +55,7 @@ word() { mysqld $D --datadir=/tmp/data --plugin-load-add="${PLUGINS}" --$1=$2 --
     number=$i
     if [ $type = Set ]; then number=$((1 << i)); fi
     value=$(word $option $number)
-    # Past the end --help says the default again.
+    # Beyond the last value, --help prints the default again.
     case "$values;" in *";$value;"*) break ;; esac
     values="$values;$value"
   done
@@ -169,5 +169,5 @@ function typeOf([type = "", least = "", most = ""]: readonly string[] = [], valu
 
 const root = process.argv[2];
 if (root === undefined)
-  throw new Error("usage: npx tsx scripts/mysql-variables.ts <root of an unpacked engine image>");
+  throw new Error("usage: npx tsx scripts/mysql-variables.ts <root of an unpacked MySQL image>");
 main(root);

@@ -32,8 +32,8 @@ export function readCommand(args: readonly string[]): PeprCommand | undefined {
     const value = inline ?? rest[i + 1];
     if (!IMAGE_FLAGS.includes(flag) || value === undefined) {
       throw new Error(
-        `pepr ${command}: takes -i IMAGE and -y; got ${rest[i]}. The rest is decided in scripts/install; Pepr's own ` +
-          `command is node ${peprCli}`,
+        `pepr ${command} accepts only -i IMAGE and -y; got ${rest[i]}. See docs/install.md for other settings. ` +
+          `To run Pepr's own command, use: node ${peprCli}`,
       );
     }
     image = value;
@@ -53,7 +53,7 @@ async function main(): Promise<void> {
   if (wanted.image !== undefined) process.env["PORPOISE_IMAGE"] = wanted.image;
   if (wanted.command === "build" || !isBuilt()) {
     const manifests = build();
-    console.log(`dist/porpoise.yaml: ${manifests.length} objects; the same for Helm in dist/porpoise-chart`);
+    console.log(`dist/porpoise.yaml: ${manifests.length} objects; Helm chart: dist/porpoise-chart`);
   }
   if (wanted.command === "deploy") process.exitCode = await porpoise("install");
 }

@@ -55,7 +55,7 @@ async function main(): Promise<void> {
   await writeSums(FOLDER);
   rmSync(SCRATCH, { recursive: true, force: true });
   const faults = await releaseFaults(FOLDER, version);
-  if (faults.length > 0) throw new Error(`this is no release:\n${faults.join("\n")}`);
+  if (faults.length > 0) throw new Error(`the release failed verification:\n${faults.join("\n")}`);
   for (const name of readdirSync(FOLDER)) {
     const kilobytes = Math.ceil(statSync(join(FOLDER, name)).size / 1_000).toLocaleString("en");
     console.log(`${kilobytes.padStart(10)} kB  dist/release/${name}`);
@@ -87,7 +87,8 @@ async function writeImages(programs: readonly Ingredient[]): Promise<readonly Re
     engines.push(await releasedEngine(architecture));
   }
   const versions = [...new Set(engines.map((engine) => engine.version))];
-  if (versions.length !== 1) throw new Error(`MySQL is not the same for all processors: ${versions.join()}`);
+  if (versions.length !== 1)
+    throw new Error(`the MySQL version differs between architectures: ${versions.join()}`);
   const files = { porpoise: `porpoise-image-${version}.tar`, mysql: `mysql-image-${versions[0]}.tar` };
   const layouts = (images: readonly { readonly layout: string }[]) => images.map(({ layout }) => layout);
   await writePlatforms(join(FOLDER, files.porpoise), IMAGES.porpoise(version), layouts(ours));

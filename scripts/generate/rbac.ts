@@ -32,18 +32,18 @@ const PODS: Readonly<Record<string, string>> = {
 export function rbacPage({ controller, admission }: DeclaredRights): string {
   return `# RBAC rules
 
-Every right that Porpoise has in Kubernetes, and what it does with it. What follows from that for your security, and how to
-limit the controller's account, is in [security.md](security.md#restricting-the-controllers-serviceaccount).
+This page lists every Kubernetes permission that Porpoise has, and its purpose. For the security implications and for ways to
+restrict the controller, see [Security](security.md#restricting-the-controllers-serviceaccount).
 
-There are two accounts, both in the namespace \`${NAMESPACE}\`. Every user's requests reach the admission pods, so their
-account can only read, and little. No user's request reaches the controller, whose account writes.
+Porpoise has two ServiceAccounts, both in the namespace \`${NAMESPACE}\`. The admission pods handle requests from all users, so
+their account has only limited read access. The controller's account has write access, but the controller receives no user requests.
 
-By default the rules of each account are a ClusterRole. With [chosen namespaces](install.md#watching-specific-namespaces) they are a Role
-in each of these, and the ClusterRole has only what does not belong to a namespace.
+By default, each account's rules are in a ClusterRole. If Porpoise [watches specific namespaces](install.md#watching-specific-namespaces),
+they are in a Role in each of those namespaces, and the ClusterRole covers only cluster-scoped resources.
 
-Neither account may \`exec\` into pods, create pods itself, or change nodes, namespaces, CRDs or other webhooks. To install
-Porpoise takes more: cluster-admin, or the right to create CRDs, ClusterRoles with the rules below, webhook configurations, and
-everything in \`${NAMESPACE}\`.
+Neither account can \`exec\` into pods, create pods directly, or modify nodes, namespaces, CRDs or other webhooks. Installing
+Porpoise requires more: cluster-admin, or permission to create CRDs, ClusterRoles with the rules below, webhook configurations and
+any object in \`${NAMESPACE}\`.
 
 ## The controller: \`${WATCHER}\`
 
@@ -53,33 +53,34 @@ ${table(explained(controller), placeOf)}
 
 ${table(explained(admission), placeOf)}
 
-Without one of these rules a warning or an early refusal is missing; the controller reports the same problem later in the
-object's status. The exception: an operation on a cluster of another namespace is refused when admission cannot read that
-cluster. Admission reads no Secrets.
+If one of these permissions is missing, admission skips the related warning or rejection, and the controller reports the problem
+later in the object's status. The exception is an operation on a cluster in another namespace, which is rejected if admission
+cannot read that cluster. Admission does not read Secrets.
 
 ## Both, in \`${NAMESPACE}\`
 
 ${table(explained(STORES))}
 
-On OpenShift (\`PORPOISE_OPENSHIFT=true\`, \`openshift: true\` of the chart) both may also use the SecurityContextConstraints
-\`nonroot-v2\`, in \`${NAMESPACE}\` alone, since their pods run as a fixed user. OpenShift also checks two rights that others
-do not: \`endpointslices/restricted\` to write a pod's address into a slice, and \`delete\` to change an object's owner, as after a
-restore without owners.
+On OpenShift (\`PORPOISE_OPENSHIFT=true\`, or the chart value \`openshift: true\`), both accounts can also use the
+SecurityContextConstraints \`nonroot-v2\` in \`${NAMESPACE}\`, because their pods run as a fixed user. OpenShift also checks two
+additional permissions: \`endpointslices/restricted\` to write a pod's address into an EndpointSlice, and \`delete\` to change an
+object's owner, for example after objects are restored without their owner references.
 
 ## The pods of a cluster
 
-They have an account of their own, with a Role in their namespace. For a cluster \`shop\` of one instance:
+A cluster's pods have their own ServiceAccount and a Role in their namespace. For a single-instance cluster \`shop\`, the rules are:
 
 ${table(rulesOfPods())}
 
 ## Where the rules come from
 
-Each is declared by the code that uses it, with its reason: a feature's in its \`concern.ts\`. \`npm run generate\` makes this page
-of that, and the rules in [package.json](../package.json) that an installation has: \`pepr.rbac\` for the controller,
+The code that needs a permission declares it, together with its purpose. From these declarations, \`npm run generate\` writes this
+page and the rules in [package.json](../package.json) that are installed: \`pepr.rbac\` for the controller and
 \`pepr.rbacAdmission\` for admission.
-\`test/installation/rbac.test.ts\` runs both accounts with exactly these rights against a real API server, and
-\`restricted.test.ts\` against one that checks what OpenShift does. A refused request fails the test, and so does a right that
-nothing used.
+
+\`test/installation/rbac.test.ts\` runs both accounts with exactly these permissions against a real API server, and
+\`test/installation/restricted.test.ts\` adds OpenShift's checks. The tests fail if a request is denied or a permission is
+never used.
 `;
 }
 
@@ -98,7 +99,7 @@ function explained(rights: readonly Right[]): readonly ExplainedRule[] {
 /** Describes a rule's scope, unless it is the watched namespaces. */
 function placeOf(rule: Rule): string {
   const { cluster, watched } = scopesOf([rule]);
-  if (cluster.length > 0) return ", no namespace";
+  if (cluster.length > 0) return ", cluster-scoped";
   return watched.length > 0 ? "" : `, in ${NAMESPACE}`;
 }
 
@@ -109,7 +110,7 @@ function table(rules: readonly ExplainedRule[], where: (rule: Rule) => string = 
     rule.verbs.join(", "),
     rule.why,
   ]);
-  const head = ["API group", "Resources", "Verbs", "What for"];
+  const head = ["API group", "Resources", "Verbs", "Purpose"];
   return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
@@ -126,7 +127,8 @@ function rulesOfPods(): readonly ExplainedRule[] {
   return ((role.rules ?? []) as readonly Rule[]).map((rule) => {
     const what = `${groupsOf(rule)} ${resourcesOf(rule)}`;
     const why = PODS[what];
-    if (why === undefined) throw new Error(`scripts/generate/rbac.ts does not say what "${what}" is for`);
+    if (why === undefined)
+      throw new Error(`the rule "${what}" has no documented purpose; add one in scripts/generate/rbac.ts`);
     return { ...rule, why };
   });
 }

@@ -6,11 +6,11 @@ export function referenceOf(crds: readonly Crd[]): string {
   return [
     "# API reference",
     "",
-    "Made from `crds/` by `npm run generate`; `kubectl explain mysql.spec` shows the same in a terminal, and",
-    "`kubectl get porpoise` lists the objects of all kinds. What admission refuses beyond the rules below is in",
-    "[admission.md](admission.md).",
+    "This page is generated from `crds/` by `npm run generate`. `kubectl explain mysql.spec` shows the same descriptions,",
+    "and `kubectl get porpoise` lists the objects of all kinds. The [admission webhooks](admission.md) apply further checks",
+    "in addition to the rules below.",
     "",
-    "| Kind | Short name | What it is |",
+    "| Kind | Short name | Description |",
     "|---|---|---|",
     ...crds.map(kindRow),
     ...crds.flatMap(kindSection),
@@ -47,7 +47,7 @@ function kindSection(crd: Crd): string[] {
     "",
     "### Rules",
     "",
-    "Refused by the API server itself, whatever runs:",
+    "The API server enforces these rules even when Porpoise is not running:",
     "",
     ...[...new Set(rules(schema))].map((rule) => `- ${escaped(rule)}`),
     "",
@@ -58,7 +58,7 @@ function kindSection(crd: Crd): string[] {
 }
 
 function table(schema: Schema, path: string): string[] {
-  return ["| Field | Type | Default | Meaning |", "|---|---|---|---|", ...rows(schema, path)];
+  return ["| Field | Type | Default | Description |", "|---|---|---|---|", ...rows(schema, path)];
 }
 
 function rows(schema: Schema, path: string): string[] {

@@ -39,7 +39,7 @@ export interface Crd {
 /** The schema of the kind's only version. @throws Error when the CRD has none. */
 export function schemaOf(crd: Crd): Schema {
   const version = crd.spec.versions[0];
-  if (version === undefined) throw new Error(`${crd.spec.names.kind}: no version`);
+  if (version === undefined) throw new Error(`the CRD of ${crd.spec.names.kind} has no version`);
   return version.schema.openAPIV3Schema;
 }
 

@@ -32,14 +32,14 @@ export const STORES: readonly Right[] = [
     apiVersion: "pepr.dev/v1",
     kinds: ["PeprStore"],
     verbs: ["create"],
-    why: "Pepr creates its store before it answers; Porpoise keeps nothing in it",
+    why: "Pepr creates its store before it serves requests; Porpoise keeps nothing in it",
   },
   {
     apiVersion: "pepr.dev/v1",
     kinds: ["PeprStore"],
     names: [`${MODULE}-store`, `${MODULE}-schedule`],
     verbs: ["get", "list", "watch", "patch"],
-    why: "Pepr reads it",
+    why: "Pepr reads its store",
   },
 ];
 
