@@ -1,6 +1,6 @@
 /**
- * The policies against a table of flows, by a small model of what NetworkPolicy means: the sandbox's network
- * does not enforce them (test/e2e/changes/install.test.ts applies them to a real API server).
+ * Checks the policies against a table of flows, using a small model of NetworkPolicy, because the sandbox
+ * does not enforce policies. test/e2e/changes/install.test.ts applies them to a real API server.
  */
 import { BlockList } from "node:net";
 import { describe, expect, test } from "vitest";
@@ -17,11 +17,11 @@ interface Flow {
   readonly way: "ingress" | "egress";
   readonly port: number;
   readonly protocol?: "UDP";
-  /** Labels of the other end; absent = no pod: a node, the API server, the internet. */
+  /** The peer's labels. Absent if the peer is not a pod, such as a node, the API server or the internet. */
   readonly other?: Readonly<Record<string, string>>;
-  /** Namespace of the other end. */
+  /** The peer's namespace. */
   readonly namespace?: string;
-  /** Of an end that is no pod. */
+  /** The address of a peer that is not a pod. */
   readonly address?: string;
 }
 
@@ -48,7 +48,7 @@ const ALLOWED: readonly Flow[] = [
   { what: "OpenShift's DNS, behind its Service", pod: "watcher", way: "egress", port: 5353, protocol: "UDP" },
 ];
 
-/** The controller's call of an agent. */
+/** A request from the controller to an agent. */
 const call = (what: string, namespace: string, other = mysql): Flow => ({
   what,
   pod: "watcher",
@@ -112,7 +112,7 @@ interface Selector {
   }[];
 }
 
-/** As Kubernetes matches labels, of what we use; an empty selector takes all. */
+/** Implements the part of label matching that the policies use. An empty selector matches everything. */
 function matches(
   { matchLabels = {}, matchExpressions = [] }: Selector,
   labels: Readonly<Record<string, string>>,
@@ -125,8 +125,8 @@ function matches(
 }
 
 /**
- * A peer without a namespaceSelector means pods of the policy's own namespace; a network means no pod of
- * ours.
+ * A peer without a namespaceSelector matches pods in the policy's namespace. An ipBlock matches only flows
+ * that have an address.
  */
 function isPeer({ podSelector, namespaceSelector, ipBlock }: Peer, flow: Flow): boolean {
   const { other, namespace, address } = flow;
@@ -141,7 +141,7 @@ function isPeer({ podSelector, namespaceSelector, ipBlock }: Peer, flow: Flow): 
   return matches(where, { [NAME]: namespace }) && matches(podSelector ?? {}, other);
 }
 
-/** True when some policy of the pod has a rule for it; a pod with no policy is open to all. */
+/** A flow is allowed if any of the pod's policies has a rule for it, or if the pod has no policy. */
 function isAllowed(flow: Flow, specs: readonly Spec[] = everywhere): boolean {
   const { pod, way, port, protocol = "TCP" } = flow;
   const its = specs.filter(({ podSelector }) => matches(podSelector, PODS[pod]));
@@ -155,11 +155,11 @@ function isAllowed(flow: Flow, specs: readonly Spec[] = everywhere): boolean {
   );
 }
 
-describe("network policies", () => {
-  test.each(ALLOWED)("$what: $way $pod $port", (flow) => expect(isAllowed(flow)).toBe(true));
-  test.each(REFUSED)("not: $what: $way $pod $port", (flow) => expect(isAllowed(flow)).toBe(false));
+describe("the operator's network policies", () => {
+  test.each(ALLOWED)("allow $what ($way, $pod, port $port)", (flow) => expect(isAllowed(flow)).toBe(true));
+  test.each(REFUSED)("deny $what ($way, $pod, port $port)", (flow) => expect(isAllowed(flow)).toBe(false));
 
-  test("the controller tells an agent, in each namespace that it looks after and in no other", () => {
+  test("let the controller reach agents only in watched namespaces", () => {
     const where = ["retail", "shop", "other", NAMESPACE];
     const reached = (specs: readonly Spec[]) =>
       where.filter((namespace) => isAllowed(call("an intent", namespace), specs));
@@ -167,7 +167,7 @@ describe("network policies", () => {
     expect(reached(limited)).toEqual(["retail", "shop"]);
   });
 
-  test("the API server's networks, where they are named: webhooks answer nobody else, probes go on", () => {
+  test("restrict webhooks, but not probes, to the configured API server addresses", () => {
     const named = specsFor({ PORPOISE_API_SERVER_ADDRESSES: "10.9.0.0/28,10.8.0.1/32" });
     const asks = (port: number, end: Partial<Flow>) =>
       isAllowed({ what: "a request", pod: "admission", way: "ingress", port, ...end }, named);
@@ -177,7 +177,7 @@ describe("network policies", () => {
     expect(asks(8081, { address: "192.0.2.1" })).toBe(true);
   });
 
-  test("another port for the webhooks: pods of before, at the default, are reached until they are replaced", () => {
+  test("keep the default webhook port open for old pods when the port is changed", () => {
     const moved = specsFor({ PORPOISE_WEBHOOK_PORT: "10250" });
     const ports = [3000, 10_250, 10_251].map((port) =>
       isAllowed({ what: "a webhook", pod: "admission", way: "ingress", port }, moved),
@@ -185,7 +185,7 @@ describe("network policies", () => {
     expect(ports).toEqual([true, true, false]);
   });
 
-  test("each pod has its own, for both ways", () => {
+  test("cover ingress and egress separately for each Deployment", () => {
     expect(everywhere.map(({ policyTypes }) => policyTypes)).toEqual(Array(2).fill(["Ingress", "Egress"]));
     expect(everywhere.map(({ podSelector }) => podSelector.matchLabels)).toEqual([
       PODS.admission,

@@ -1,4 +1,4 @@
-/** Of the API server's own words; test/installation/doctor.test.ts has them from a real one. */
+/** Builds an error in the API server's format. test/installation/doctor.test.ts uses a real API server. */
 import { describe, expect, test } from "vitest";
 import { networkPolicies } from "./network";
 import { obstacleOf, type Policy, type Sight } from "./obstacles";
@@ -8,14 +8,14 @@ const asked = (answer: string) =>
   'Internal error occurred: failed calling webhook "pepr-porpoise.pepr.dev": failed to call webhook: Post ' +
   `"https://pepr-porpoise.pepr-system.svc:443/mutate/porpoise?timeout=10s": ${answer}`;
 
-/** Our own network policies for these options. */
+/** Builds Porpoise's network policies for these options. */
 const ours = (environment: Record<string, string> = {}) =>
   networkPolicies(readOptions(environment)) as unknown as readonly Policy[];
 const sight: Sight = { port: 3000, ready: 2, policies: ours() };
 const causeOf = (answer: string, seen: Partial<Sight> = {}) =>
   obstacleOf({ status: 500, reason: asked(answer) }, { ...sight, ...seen });
 
-describe("the way to the webhooks", () => {
+describe("webhook diagnosis", () => {
   test.each<[string, Partial<Sight>, string]>([
     [
       "context deadline exceeded",
@@ -52,15 +52,15 @@ describe("the way to the webhooks", () => {
     ],
     ["proxyconnect tcp: dial tcp 10.1.1.1:3128: i/o timeout", {}, "the API server asks by a proxy"],
     ["EOF", {}, "the webhooks do not answer as they should"],
-  ])("%s %j", (answer, seen, wanted) => {
+  ])('explains "%s" with the network state %j', (answer, seen, wanted) => {
     const { what, isOurs } = causeOf(answer, seen);
     expect(what.startsWith(wanted)).toBe(true);
-    // The API server's words stay: they are what one looks for.
+    // The API server's message is kept, because users search for it.
     expect(what).toContain(answer);
     expect(isOurs).toBe(true);
   });
 
-  test("one policy that lets everybody in is enough", () => {
+  test("does not blame network policies if one of them allows all sources", () => {
     const denies: Policy = { metadata: { name: "deny-all" }, spec: { podSelector: {} } };
     expect(causeOf("context deadline exceeded", { policies: [denies, ...ours()] }).what).toMatch(
       /^port 3000 /,
@@ -68,7 +68,7 @@ describe("the way to the webhooks", () => {
   });
 });
 
-describe("what says nothing of Porpoise", () => {
+describe("errors that are not attributed to Porpoise", () => {
   test.each([
     [403, 'mysqlclusters.porpoise.dev is forbidden: User "ann" cannot create resource "mysqlclusters"'],
     [400, 'admission webhook "validate.kyverno.svc-fail" denied the request: label team is required'],
@@ -83,7 +83,7 @@ describe("what says nothing of Porpoise", () => {
   });
 });
 
-test("a kind that is not served yet is waited for", () => {
+test("a missing CRD is attributed to Porpoise, so that the installer waits for it", () => {
   const reason = "the server could not find the requested resource";
   expect(obstacleOf({ status: 404, reason }, sight)).toEqual({
     what: `this Kubernetes has no kind MySQLCluster: install Porpoise (${reason})`,

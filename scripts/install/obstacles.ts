@@ -1,8 +1,8 @@
-/** What is in the way of the webhooks, by what the API server says when it cannot ask them. Pure. */
+/** Diagnoses why the API server cannot call the webhooks, from its error message. */
 import { MODULE, NAMESPACE, PODS, WATCHER, WEBHOOK_PORT_NAME } from "./manifest";
 
 export interface Refusal {
-  /** HTTP's; 0 = no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number;
   readonly reason: string;
 }
@@ -19,32 +19,35 @@ export interface Policy {
   };
 }
 
-/** What there is between the API server and the admission pods. */
+/** The state of the network path from the API server to the admission pods. */
 export interface Sight {
-  /** Where the pods listen. */
+  /** The port on which the admission pods listen. */
   readonly port: number;
-  /** Pods that are ready, behind the Service; undefined = it could not be read. */
+  /** The number of ready pods behind the Service, or undefined if it could not be read. */
   readonly ready?: number;
-  /** Of our namespace. */
+  /** The policies in the operator's namespace. */
   readonly policies: readonly Policy[];
 }
 
 export interface Obstacle {
   readonly what: string;
-  /** False: the request did not come as far as the webhooks, and nothing is known of them. */
+  /** False if the request failed before it reached Porpoise's webhooks, so that their state is unknown. */
   readonly isOurs: boolean;
 }
 
-/** The port that control planes may reach as a rule: the kubelet's, which the pods of EKS Fargate share. */
+/**
+ * Firewalls usually let the control plane reach the kubelet's port. On EKS Fargate, pods share that port with
+ * the kubelet.
+ */
 const OPEN_PORT = 10_250;
 
-/** Not "timeout" alone: the URL that is named has one, too. */
+/** Matching just "timeout" would also match the query string of the webhook URL. */
 const UNREACHED =
   /deadline exceeded|(i\/o|handshake) timeout|Client\.Timeout|no route to host|unable to handle the request/;
 const REFUSED = /no endpoints available|connection refused|service "[^"]*" not found/;
 const DISTRUSTED = /x509|certificate|tls:/;
 
-/** Why a MySQLCluster that was to be tried did not pass. */
+/** Explains why the dry run of a MySQLCluster failed. */
 export function obstacleOf({ status, reason }: Refusal, sight: Sight): Obstacle {
   const name = /failed calling webhook "([^"]+)"/.exec(reason)?.[1];
   if (status === 404)
@@ -74,7 +77,9 @@ function causeOf(reason: string, sight: Sight): string {
   return UNREACHED.test(reason) ? closed(sight) : "the webhooks do not answer as they should";
 }
 
-/** Packets go astray: by a network policy, or else by a firewall that nobody here can see. */
+/**
+ * Attributes dropped packets to a network policy if possible, and otherwise to a firewall outside Kubernetes.
+ */
 function closed({ port, policies }: Sight): string {
   const limits = policies.filter(isOfAdmission);
   const rules = limits.flatMap(({ spec }) => spec.ingress ?? []).filter(({ ports }) => hasPort(ports, port));
@@ -102,7 +107,7 @@ function isOfAdmission({ spec }: Policy): boolean {
 
 type Ports = NonNullable<Policy["spec"]["ingress"]>[number]["ports"];
 
-/** No list means every port. */
+/** A rule without a port list allows every port. */
 function hasPort(ports: Ports, wanted: number): boolean {
   return (ports ?? [{}]).some(({ port, endPort }) => {
     if (port === undefined || port === WEBHOOK_PORT_NAME) return true;

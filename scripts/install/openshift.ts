@@ -1,11 +1,11 @@
-/** What OpenShift asks for beside Kubernetes' own rights. Pure. */
+/** The additional permissions that OpenShift requires. */
 import { MODULE, NAMESPACE, OPENSHIFT, WATCHER, type Manifest } from "./manifest";
 
 const GROUP = "rbac.authorization.k8s.io";
 
 /**
- * Our pods have a fixed user that is not root. OpenShift's default takes only users of a range that it chose
- * for the namespace; `nonroot-v2` takes any but root, and is otherwise as strict.
+ * Porpoise's pods run as a fixed non-root user. OpenShift's default allows only user IDs from the namespace's
+ * range. `nonroot-v2` allows any user except root, and is otherwise equally strict.
  */
 export const openshiftRights: Manifest = {
   apiVersion: `${GROUP}/v1`,

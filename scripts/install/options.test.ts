@@ -3,7 +3,7 @@ import { readOptions } from "./options";
 
 const read = (environment: Record<string, string>) => readOptions(environment);
 
-test("without a word: all namespaces, any address, Pepr's port", () => {
+test("installation options default to all namespaces, any API server address and Pepr's port", () => {
   expect(read({})).toEqual({
     image: "",
     namespaces: [],
@@ -14,7 +14,7 @@ test("without a word: all namespaces, any address, Pepr's port", () => {
   });
 });
 
-test("what is said", () => {
+test("reads installation options from environment variables", () => {
   const environment = {
     PORPOISE_API_SERVER_ADDRESSES: "10.0.0.0/28, fd00::/64",
     PORPOISE_WEBHOOK_PORT: "10250",
@@ -27,7 +27,7 @@ test("what is said", () => {
   });
 });
 
-describe("a value that cannot be one is named", () => {
+describe("an invalid installation option is reported with its name and value", () => {
   test.each([
     ["PORPOISE_API_SERVER_PORTS", "0"],
     ["PORPOISE_API_SERVER_ADDRESSES", "10.0.0.1"],

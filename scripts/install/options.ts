@@ -1,4 +1,4 @@
-/** The options of an installation, from the environment. Pure. */
+/** Parses the installation options from environment variables. */
 import { isIP } from "node:net";
 import { imageOptions, readImages } from "../../api/mysql/images";
 import { findNodeVersionProblem } from "../../api/mysql/nodeVersion";
@@ -6,14 +6,12 @@ import { METRICS_PORT, NEVER, WEBHOOK_PORT, type InstallOptions } from "./manife
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A namespace's name as Kubernetes takes it. */
 const NAMESPACE_NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
 /**
- * The options by environment: the variables of the images (api/mysql/images.ts), PORPOISE_NAMESPACES,
- * PORPOISE_CLUSTER_DOMAIN, PORPOISE_API_SERVER_PORTS, PORPOISE_API_SERVER_ADDRESSES, PORPOISE_WEBHOOK_PORT,
- * PORPOISE_OPENSHIFT. Lists have commas.
- * @throws on a value that cannot be one
+ * Reads the image variables (api/mysql/images.ts) and the PORPOISE_ variables below. Lists are
+ * comma-separated.
+ * @throws if a value is invalid.
  */
 export function readOptions(environment: Environment): InstallOptions {
   const nodeProblem = findNodeVersionProblem(readImages(environment));
@@ -49,7 +47,7 @@ function portsOf(text = "443,6443"): number[] {
   return ports;
 }
 
-/** Its pods are not root: the ports below 1024 are not theirs. */
+/** The admission pods do not run as root, so they cannot bind ports below 1024. */
 function webhookPortOf(text = ""): number {
   const port = text === "" ? WEBHOOK_PORT : Number(text);
   if (!isPort(port, 1_024) || port === METRICS_PORT)

@@ -1,7 +1,9 @@
-/** The kind in which Pepr keeps its store. */
 import type { Manifest } from "./manifest";
 
-/** Pepr's own kind: /healthz is 404 until it was read, and the bundle alone does not bring it. */
+/**
+ * The CRD of Pepr's store. Pepr's /healthz returns 404 until it has read the store, and the bundle does not
+ * install the CRD.
+ */
 export const peprStores: Manifest = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",

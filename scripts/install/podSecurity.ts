@@ -1,24 +1,24 @@
 /**
- * The Pod Security Standard of our namespace. Every module of Pepr is in it, and the pods of others ask for
- * more than "restricted" allows: enforced, the next of them that is evicted could not come back. Pure.
+ * Sets the Pod Security Standard of the operator's namespace. All Pepr modules share that namespace, and the
+ * pods of other modules violate "restricted". If it were enforced, they could not be recreated after an
+ * eviction.
  */
 import type { Manifest } from "./manifest";
 
 const STANDARD = "restricted";
 const label = (mode: string): string => `pod-security.kubernetes.io/${mode}`;
 
-/** The namespace, where pods that ask for more are told of and made. */
+/** Labels a namespace so that violating pods are reported but still admitted. */
 export const advised = (namespace: Manifest): Manifest => withModes(namespace, ["audit", "warn"]);
 
-/** The same, where they are refused, too: for a namespace that is ours alone. */
+/** Labels a namespace so that violating pods are rejected. Use it only if no other module runs there. */
 export const enforced = (namespace: Manifest): Manifest => withModes(namespace, ["enforce"]);
 
-/** True for a namespace that refuses pods which ask for more. */
 export function isEnforced({ metadata }: Pick<Manifest, "metadata">): boolean {
   return metadata.labels?.[label("enforce")] === STANDARD;
 }
 
-/** Takes the refusal away, by hand. */
+/** The command with which a user turns enforcement off. */
 export const RELAX = `kubectl label namespace pepr-system ${label("enforce")}-`;
 
 function withModes(manifest: Manifest, modes: readonly string[]): Manifest {

@@ -1,6 +1,6 @@
 /**
- * How the module gets into the pods of the installation: it is in our image, or comes in ConfigMaps and runs
- * on a Node.js of anybody. Pure.
+ * Delivers the module to the operator's pods. It is either in the Porpoise image, or is unpacked from
+ * ConfigMaps and run on a standard Node.js image.
  */
 import { readImages } from "../../api/mysql/images";
 import {
@@ -12,7 +12,7 @@ import {
 } from "../../api/wire/packages";
 import type { InstallOptions } from "./manifest";
 
-/** Where our image has it (images/porpoise.ts). */
+/** The module's path in the Porpoise image (images/porpoise.ts). */
 const IN_IMAGE = "/app/pepr-porpoise.js";
 export interface ModuleProgram {
   readonly container: {
@@ -22,11 +22,11 @@ export interface ModuleProgram {
   };
   readonly mounts: readonly { readonly name: string }[];
   readonly volumes: readonly { readonly name: string }[];
-  /** Run before the container. */
+  /** The init container that unpacks the module. */
   readonly installer?: object;
 }
 
-/** What the pod's own container may do. */
+/** The same restrictions as those of the main container. */
 const HARDENED = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
@@ -38,14 +38,14 @@ export function programOf(
   { packages, resources }: { readonly packages: readonly ProgramPackage[]; readonly resources: object },
 ): ModuleProgram {
   if (options.image !== "") {
-    // The bundle itself, under an init: Pepr's controller.js passes no signal on and needs a writable /app.
+    // Run the bundle directly under tini. Pepr's controller.js forwards no signals and needs a writable /app.
     const container = { image: options.image, command: ["tini", "--", "node"], args: [IN_IMAGE] };
     return { container, mounts: [], volumes: [] };
   }
   const image = options.nodeImage ?? readImages({}).node;
   const folder = { name: "porpoise", mountPath: UNPACKED_FOLDER };
   const packed = { name: "packages", mountPath: PACKAGES_FOLDER, readOnly: true };
-  // Only the controller has more than the module, and hands them on.
+  // Only the controller has packages besides the module, which it distributes to clusters.
   const unpacked = packages.filter(({ name }) => name !== "backup");
   return {
     container: { image, command: ["node"], args: [`${UNPACKED_FOLDER}/pepr-porpoise.js`] },

@@ -1,4 +1,4 @@
-/** From the rights that the code declares (api/kinds/rights.ts) to the rules of Kubernetes' roles. Pure. */
+/** Converts the permissions that the code declares (api/kinds/rights.ts) into RBAC rules. */
 import { VERBS, type Right, type Verb } from "../../api/kinds/rights";
 import { pathOf } from "../../kube/client";
 
@@ -9,17 +9,17 @@ export interface Rule {
   readonly verbs: readonly string[];
 }
 
-/** "" = Kubernetes' core. */
+/** Returns "" for the core API group. */
 export const groupOf = ({ apiVersion }: Pick<Right, "apiVersion">): string =>
   apiVersion.includes("/") ? (apiVersion.split("/")[0] ?? "") : "";
 
-/** "endpointslices/restricted": kind and part as rules name them. */
+/** Returns the resource and subresource as RBAC names them, for example "endpointslices/restricted". */
 export function resourceOf({ apiVersion, part }: Pick<Right, "apiVersion" | "part">, kind: string): string {
   const plural = pathOf({ apiVersion, kind }).split("/").at(-1) ?? "";
   return part === undefined ? plural : `${plural}/${part}`;
 }
 
-/** All that is declared of a kind together, and kinds of which the same may be done in one rule. */
+/** Merges all permissions on a kind, and combines kinds with the same verbs into one rule. */
 export function rulesFrom(rights: readonly Right[]): readonly Rule[] {
   const verbs = new Map<string, Set<Verb>>();
   for (const right of rights)

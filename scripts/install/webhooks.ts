@@ -1,4 +1,4 @@
-/** Which requests the API server brings to the webhooks. Pure. */
+/** Configures which requests the API server sends to the webhooks. */
 import { API_PATH, NAMESPACE, NEVER, WATCHER, type Manifest } from "./manifest";
 
 interface Webhook {
@@ -8,10 +8,10 @@ interface Webhook {
 }
 
 /**
- * What passes also when no admission pod answers (failurePolicy is Fail): nothing of it could be refused
- * anyway. An object that is being deleted loses its finalizers, or the protection that holds it
- * (capabilities/cluster/protection.ts); the controller writes ids and finalizers of clusters, and deletes
- * records that have expired.
+ * Exempts requests that would never be rejected, so that they succeed even when no admission pod responds
+ * (failurePolicy is Fail). An object that is being deleted must be able to lose its finalizers or its
+ * deletion protection (capabilities/cluster/protection.ts). The controller must be able to write cluster IDs
+ * and finalizers, and to delete expired records.
  */
 const PASSES = [
   {
@@ -26,7 +26,6 @@ const PASSES = [
 
 const NAME_LABEL = "kubernetes.io/metadata.name";
 
-/** Selects namespaces by name. */
 export const oneOf = (names: readonly string[]): object => ({
   key: NAME_LABEL,
   operator: "In",
@@ -34,8 +33,8 @@ export const oneOf = (names: readonly string[]): object => ({
 });
 
 /**
- * A webhook configuration for the namespaces that Porpoise looks after; none = all but Kubernetes' and its
- * own.
+ * Limits a webhook configuration to the watched namespaces. An empty list means all except kube-system and
+ * the operator's namespace.
  */
 export function webhookConfiguration(manifest: Manifest, namespaces: readonly string[]): Manifest {
   const chosen =
@@ -49,7 +48,7 @@ export function webhookConfiguration(manifest: Manifest, namespaces: readonly st
   return { ...manifest, webhooks };
 }
 
-/** No caBundle: whom to trust is told by the controller, who makes the certificate. */
+/** The configuration has no caBundle. The controller adds it when it issues the certificate. */
 function at(service: { readonly path: string }): object {
   return { ...service, path: service.path.replace(/[^/]+$/, API_PATH) };
 }

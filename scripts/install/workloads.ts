@@ -1,6 +1,5 @@
 /**
- * The two Deployments, from what `pepr build` writes to what runs. Pure. Why each correction is
- * needed: docs/design/pepr.md, Manifests.
+ * Corrects the two Deployments that `pepr build` writes. For the reasons, see docs/design/pepr.md, Manifests.
  */
 import { imageVariables, PART_IMAGES } from "../../api/mysql/images";
 import type { ProgramPackage } from "../../api/wire/packages";
@@ -17,21 +16,23 @@ import {
 import { programOf, type ModuleProgram } from "./program";
 
 /**
- * Requests and limits; measured (docs/benchmarks.md). Where every namespace has a ResourceQuota, a container
- * without a limit of CPU gets no pod. Theirs is more than one thread of JavaScript takes: a throttled webhook
- * would be a slow `kubectl apply` for everybody, a throttled controller a late Service.
+ * The requests and limits are based on measurements (docs/benchmarks.md). A ResourceQuota can reject pods
+ * without a CPU limit, so there is one, but it exceeds what a JavaScript thread can use. Throttling would
+ * slow down every `kubectl apply` and delay the controller's Service updates.
  */
 export const RESOURCES = {
   admission: { requests: { cpu: "50m", memory: "192Mi" }, limits: { cpu: "2", memory: "512Mi" } },
   watcher: { requests: { cpu: "50m", memory: "192Mi" }, limits: { cpu: "2", memory: "2Gi" } },
 } as const;
 
-/** Both are of use to the whole cluster. Some Kubernetes want a quota for it (manifests.ts). */
+/**
+ * Both Deployments serve the whole cluster. Some clusters require a quota for this class (buildManifests.ts).
+ */
 export const PRIORITY_CLASS = "system-cluster-critical";
 
 /**
- * How long a pod of ours waits for a node that is gone. The node was silent for 40 s before; with Kubernetes'
- * own 300 s more nobody would tell for six minutes what such a node has cost.
+ * How long an operator pod stays on a lost node, which has already been unresponsive for 40 s. With the
+ * Kubernetes default of 300 s, the effects of the loss would go unreported for six minutes.
  */
 const NODE_GONE_SECONDS = 10;
 const TOLERATIONS = ["not-ready", "unreachable"].map((taint) => ({
@@ -72,8 +73,8 @@ export interface DeploymentSpec {
 }
 
 /**
- * A Deployment of Pepr's, put right. `revision` names the bundle: pods roll when it changes, not at every
- * build.
+ * Corrects one of Pepr's Deployments. `revision` identifies the bundle, so that pods restart when it changes
+ * and not after every build.
  */
 export function deployment(
   manifest: Manifest,
@@ -95,12 +96,13 @@ export function deployment(
     ...(!isWatcher && { topologySpreadConstraints: spread(template.metadata.labels) }),
     ...(program.installer && { initContainers: [program.installer] }),
     containers: template.spec.containers.map((one) => container(one, options, { isWatcher, program })),
-    // Longer than the time it still answers after SIGTERM and than a slow request (installation/serving.ts).
+    // This exceeds the time that a pod keeps serving after SIGTERM plus a slow request
+    // (capabilities/installation/serving.ts).
     terminationGracePeriodSeconds: 30,
     volumes: [certificates(isWatcher), { name: "tmp", emptyDir: {} } as never, ...program.volumes],
     securityContext: { ...template.spec.securityContext, seccompProfile: { type: "RuntimeDefault" } },
   };
-  // Not Pepr's buildTimestamp: a release that changes nothing restarts nothing.
+  // Pepr's buildTimestamp is dropped, so that a release without changes restarts nothing.
   const annotations = { "porpoise.dev/module": revision };
   return {
     ...manifest,
@@ -108,20 +110,21 @@ export function deployment(
   };
 }
 
-/** The controller makes it: its own pod must not wait for it, the others cannot answer before. */
+/**
+ * The controller creates the Secret, so its pod must not wait for it. Admission pods cannot serve without it.
+ */
 function certificates(isWatcher: boolean): { readonly name: string } {
   const secret = { secretName: TLS_SECRET, ...(isWatcher && { optional: true }) };
   return { name: "tls-certs", secret } as { readonly name: string };
 }
 
-/** Where the pods of a Deployment take the API server's requests. */
 export function portOf(manifest: Manifest): number | undefined {
   const { containers } = (manifest["spec"] as DeploymentSpec).template.spec;
   const ports = containers.flatMap((one) => one.ports ?? []);
   return ports.find(({ name }) => name === WEBHOOK_PORT_NAME)?.containerPort;
 }
 
-/** What the pods of a Deployment run on by somebody's choice; undefined = on the standard. */
+/** Returns a Deployment's image if the user chose it, or undefined if it is the default. */
 export function chosenImage(manifest: Manifest): string | undefined {
   const [container] = (manifest["spec"] as DeploymentSpec).template.spec.containers;
   const choices: readonly string[] = [PART_IMAGES.porpoise.variable, PART_IMAGES.node.variable];
@@ -129,7 +132,7 @@ export function chosenImage(manifest: Manifest): string | undefined {
   return isChosen ? container?.image : undefined;
 }
 
-/** Another last part of the webhooks' URL, in the admission pods. */
+/** Sets the last segment of the webhook URL in the admission pods. */
 export function withApiPath(manifest: Manifest, value: string): Manifest {
   if (manifest.kind !== "Deployment") return manifest;
   const spec = manifest["spec"] as DeploymentSpec;
@@ -143,8 +146,8 @@ export function withApiPath(manifest: Manifest, value: string): Manifest {
 }
 
 /**
- * The watcher's pod is made anew when the agent's bundle in its image changes, also under the same tag: it
- * renews the agents of running pods, and an old controller would bring back the old agent.
+ * Restarts the controller when the agent bundle in its image changes, even under the same tag. The controller
+ * updates the agents of running pods, so an old controller would restore the old agent.
  */
 export function withAgent(manifests: readonly Manifest[], revision: string): Manifest[] {
   return manifests.map((manifest) => {
@@ -164,8 +167,8 @@ function container(
   options: InstallOptions,
   { isWatcher, program }: { readonly isWatcher: boolean; readonly program: ModuleProgram },
 ): Container {
-  // The process' own word (capabilities/installation/monitor.ts): Pepr's /healthz is OK whatever died beside
-  // it.
+  // Probe Porpoise's own health endpoints (capabilities/installation/monitor.ts). Pepr's /healthz passes even
+  // when other parts of the process have failed.
   const probe = (path: "/healthz" | "/readyz", timing: object) => ({
     httpGet: { path, port: METRICS_PORT },
     ...timing,
@@ -177,12 +180,12 @@ function container(
     env: [
       ...(generated.env ?? []),
       ...(isWatcher ? [] : [{ name: "PEPR_API_PATH", value: API_PATH }]),
-      // As our image says.
+      // The Porpoise image sets this variable, but a standard Node.js image does not.
       ...(program.installer ? [{ name: "NODE_ENV", value: "production" }] : []),
       ...environment(options),
     ],
-    // Up in a second or two; the generated probes wait ten. Not /readyz: an API server that is away is waited
-    // for.
+    // The process starts in a second or two, whereas Pepr's probes wait ten. This probe avoids /readyz, so
+    // that the pod can wait out an API server outage.
     startupProbe: probe("/healthz", { periodSeconds: 1, failureThreshold: 90, timeoutSeconds: 3 }),
     readinessProbe: probe("/readyz", { periodSeconds: 5, timeoutSeconds: 3 }),
     livenessProbe: probe("/healthz", { periodSeconds: 10, failureThreshold: 6, timeoutSeconds: 5 }),
@@ -207,13 +210,13 @@ function environment(options: InstallOptions): { name: string; value: string }[]
     SSL_KEY_PATH: "/etc/certs/tls.key",
     SSL_CERT_PATH: "/etc/certs/tls.crt",
     [PART_IMAGES.porpoise.variable]: image,
-    // Watches that went deaf are found in minutes, and an API server that is away is waited for: Pepr's
-    // client would end the process after so many failures, five seconds each; ours
-    // (capabilities/installation/health.ts) says when.
+    // These settings detect stalled watches within minutes and wait out API server outages. By default,
+    // Pepr's client exits after a few failures, five seconds apart. capabilities/installation/health.ts
+    // decides that instead.
     PEPR_RELIST_INTERVAL_SECONDS: "60",
     PEPR_LAST_SEEN_LIMIT_SECONDS: "120",
     PEPR_RESYNC_FAILURE_MAX: "1000000",
-    // Without it, one metric label per relist for ever.
+    // Without this limit, every relist adds a metric label permanently.
     PEPR_MAX_CACHE_MISS_WINDOWS: "10",
     PORPOISE_NAMESPACES: namespaces.length > 0 ? namespaces.join(",") : undefined,
     ...imageVariables(options),
@@ -223,14 +226,14 @@ function environment(options: InstallOptions): { name: string; value: string }[]
   return Object.entries(all).flatMap(([name, value]) => (value === undefined ? [] : [{ name, value }]));
 }
 
-/** One lost zone or node must not take both replicas; with one node only they still start. */
+/** Spreads the replicas over zones and nodes, but still schedules them in a single-node cluster. */
 function spread(labels: Readonly<Record<string, string>>): object[] {
   return ["topology.kubernetes.io/zone", "kubernetes.io/hostname"].map((topologyKey) => ({
     maxSkew: 1,
     topologyKey,
     whenUnsatisfiable: "ScheduleAnyway",
     labelSelector: { matchLabels: labels },
-    // Of this release's pods alone: those of the former are on their way out.
+    // Count only this revision's pods, because those of the previous one are being replaced.
     matchLabelKeys: ["pod-template-hash"],
   }));
 }

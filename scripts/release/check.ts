@@ -1,4 +1,4 @@
-/** Whether a folder is a whole release of one version. */
+/** Checks that a directory contains a complete release of one version. */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { createReadStream, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -8,7 +8,7 @@ import { load, loadAll } from "js-yaml";
 
 export const SUMS = "SHA256SUMS";
 
-/** What a release has besides its images. */
+/** Returns the names of a release's files, apart from its images. */
 export const fileNames = (version: string) =>
   ({
     manifest: "porpoise.yaml",
@@ -24,7 +24,7 @@ async function sumOf(file: string): Promise<string> {
   return hash.digest("hex");
 }
 
-/** As `sha256sum` writes and checks them. */
+/** Writes the checksums in the format of `sha256sum`. */
 export async function writeSums(folder: string): Promise<void> {
   const lines: string[] = [];
   for (const name of readdirSync(folder).sort())
@@ -32,7 +32,7 @@ export async function writeSums(folder: string): Promise<void> {
   writeFileSync(join(folder, SUMS), lines.join(""));
 }
 
-/** What is wrong with it, for people; none = it can be published. */
+/** An empty result means that the release can be published. */
 export async function releaseFaults(folder: string, version: string): Promise<string[]> {
   const names = readdirSync(folder).filter((name) => name !== SUMS);
   const absent = Object.values(fileNames(version)).filter((name) => !names.includes(name));

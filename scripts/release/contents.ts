@@ -1,16 +1,15 @@
-/** The list of contents of a release, in SPDX 2.3 (https://spdx.github.io/spdx-spec/v2.3/). Pure. */
+/** Builds a release's software bill of materials in SPDX 2.3 (https://spdx.github.io/spdx-spec/v2.3/). */
 import { createHash } from "node:crypto";
 
-/** A package of somebody else. */
 export interface Ingredient {
   readonly from: "npm" | "deb";
   readonly name: string;
   readonly version: string;
-  /** Of Debian's packages. */
+  /** Set only for Debian packages. */
   readonly architecture?: string;
 }
 
-/** A file of the release, and what is in it. */
+/** A release file and the third-party packages that it contains. */
 export interface ReleasePart {
   readonly file: string;
   readonly ingredients: readonly Ingredient[];
@@ -26,7 +25,7 @@ export function purl({ from, name, version, architecture }: Ingredient): string 
 const idOf = (text: string): string =>
   `SPDXRef-${createHash("sha256").update(text).digest("hex").slice(0, 16)}`;
 
-/** `created`: when its sources were committed, so that the same sources have the same list. */
+/** `created` is the commit time, so that the same sources produce the same document. */
 export function contentsOf(version: string, created: Date, parts: readonly ReleasePart[]): string {
   const all = new Map(parts.flatMap(({ ingredients }) => ingredients.map((one) => [purl(one), one])));
   const related = (from: string, relationshipType: string, to: string) => ({
@@ -64,7 +63,7 @@ const described = (name: string, versionInfo: string, id = name) => ({
   ...{ SPDXID: idOf(id), name, versionInfo, downloadLocation: "NOASSERTION", filesAnalyzed: false },
 });
 
-/** From the names of package files such as `libc6_2.36-9_amd64.deb`; `%3a` is the colon of an epoch. */
+/** Parses file names such as `libc6_2.36-9_amd64.deb`. `%3a` is the colon after an epoch. */
 export const debianPackages = (listing: string): Ingredient[] =>
   listing.split("\n").flatMap((file) => {
     const [, name = "", version = "", architecture = ""] = /^([^_]+)_([^_]+)_([^_]+)\.deb$/.exec(file) ?? [];
@@ -73,7 +72,7 @@ export const debianPackages = (listing: string): Ingredient[] =>
       : [{ from: "deb", name, version: version.replaceAll("%3a", ":"), architecture } as const];
   });
 
-/** From lines such as `node_modules/a/node_modules/@b/c 2.0.0`. */
+/** Parses lines such as `node_modules/a/node_modules/@b/c 2.0.0`. */
 export const npmPackages = (lines: readonly string[]): Ingredient[] =>
   lines.map((line) => {
     const [path = "", version = ""] = line.split(" ");

@@ -13,7 +13,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const LABELS = (version: string) =>
   `metadata: { name: a, labels: { app.kubernetes.io/version: "${version}" } }\n---\nkind: Namespace\n`;
 
-/** A release in small: manifest and chart of these versions. */
+/** Writes a minimal release whose manifest and chart have the given versions. */
 async function releaseOf(version: string, manifest = version, chart = version): Promise<void> {
   const names = fileNames(version);
   writeFileSync(join(folder, names.manifest), LABELS(manifest));
@@ -25,13 +25,13 @@ async function releaseOf(version: string, manifest = version, chart = version): 
   await writeSums(folder);
 }
 
-test("a whole release has nothing to complain of, and sha256sum agrees", async () => {
+test("a complete release passes verification and sha256sum --check", async () => {
   await releaseOf("1.2.3");
   expect(await releaseFaults(folder, "1.2.3")).toEqual([]);
   execFileSync("sha256sum", ["--check", "--quiet", "SHA256SUMS"], { cwd: folder });
 });
 
-test("files that are absent or changed, and those of another version, are named", async () => {
+test("release verification reports missing files, modified files and wrong versions", async () => {
   await releaseOf("1.2.3", "1.2.2", "1.2.1");
   expect(await releaseFaults(folder, "1.2.3")).toEqual([
     "manifest or chart are of 1.2.2, not of 1.2.3",
@@ -43,14 +43,14 @@ test("files that are absent or changed, and those of another version, are named"
   expect(await releaseFaults(folder, "1.2.3")).toEqual(["porpoise.yaml is not there"]);
 });
 
-test("packages are named as their registries name them", () => {
+test("formats package URLs for npm and Debian packages", () => {
   const lines = ["node_modules/a 1.0.0", "node_modules/a/node_modules/@b/c 2.0.0"];
   expect(npmPackages(lines).map(purl)).toEqual(["pkg:npm/a@1.0.0", "pkg:npm/%40b/c@2.0.0"]);
   const listing = "libc6_2%3a2.42-1_arm64.deb\nlock\n";
   expect(debianPackages(listing).map(purl)).toEqual(["pkg:deb/debian/libc6@2%3A2.42-1?arch=arm64"]);
 });
 
-test("the list names each package once, and every part that contains it", () => {
+test("the SBOM lists each package once and links it to every file that contains it", () => {
   const a = { from: "npm", name: "a", version: "1.0.0" } as const;
   const parts = ["x.tgz", "y.tar"].map((file) => ({ file, ingredients: [a] }));
   const text = contentsOf("1.2.3", new Date("2026-01-02T03:04:05+01:00"), parts);

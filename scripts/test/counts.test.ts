@@ -13,9 +13,11 @@ test.each([
   { name: "a file that does not load", report: report(7, 0), exit: 1, counts: { passed: 7, failed: 1 } },
   { name: "nothing ran", report: report(0, 0), exit: 0, counts: { passed: 0, failed: 1 } },
   { name: "no report: it was killed", report: undefined, exit: 137, counts: { passed: 0, failed: 1 } },
-])("$name", ({ report: found, exit, counts }) => expect(countsOf(found, exit)).toEqual(counts));
+])("counts the results when $name", ({ report: found, exit, counts }) =>
+  expect(countsOf(found, exit)).toEqual(counts),
+);
 
-test("the last line adds up", () => {
+test("the totals line adds up the counts of all steps", () => {
   expect(
     lastLine([
       { passed: 7, failed: 0 },
@@ -25,7 +27,7 @@ test("the last line adds up", () => {
   expect(lastLine([])).toBe("0 passed, 0 failed");
 });
 
-test("the summary has what failed first, and how long each step and all of it took", () => {
+test("the summary lists failures first, then each step's duration and the total", () => {
   const results = [
     { name: "types", passed: 1, failed: 0, minutes: 0.06 },
     { name: "unit", passed: 3000, failed: 1, minutes: 12.34, failures: ["a.test.ts > adds"] },
@@ -38,7 +40,7 @@ test("the summary has what failed first, and how long each step and all of it to
   ]);
 });
 
-test("what failed is named with the beginning of what it said", () => {
+test("the summary lists each failed test with the start of its error message", () => {
   const long = Array.from({ length: 40 }, (_, at) => `line ${at}`).join("\n");
   const found = failuresOf({
     ...report(1, 1),

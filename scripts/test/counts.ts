@@ -1,4 +1,4 @@
-/** Counts of tests, and what failed of them, from vitest's JSON reports. Pure. */
+/** Summarises test counts and failures from Vitest's JSON reports. */
 
 export interface Counts {
   readonly passed: number;
@@ -6,7 +6,7 @@ export interface Counts {
 }
 
 export interface Outcome extends Counts {
-  /** What failed, for the end of the log, where one looks first. */
+  /** Failure details, which are repeated at the end of the log. */
   readonly failures?: readonly string[];
   /** The tests that did not run, as `file > title`. */
   readonly skipped?: readonly string[];
@@ -18,7 +18,7 @@ export interface Result extends Outcome {
   readonly minutes: number;
 }
 
-/** What we read of the report of vitest's reporter "json". */
+/** The fields of Vitest's JSON report that the summary uses. */
 export interface VitestReport {
   readonly numPassedTests: number;
   readonly numFailedTests: number;
@@ -36,9 +36,8 @@ export interface VitestReport {
 }
 
 /**
- * The counts of one run. A suite that could not even be loaded has no failed test, an unhandled error none
- * either: the exit code tells, and counts as one. A run without a report, or in which nothing ran, is a
- * failure too.
+ * Counts the tests of one run. A file that fails to load, or an unhandled error, fails no test, so a non-zero
+ * exit code counts as one failure. So does a run without a report or without any tests.
  */
 export function countsOf(report: VitestReport | undefined, exitCode: number): Counts {
   const { numPassedTests: passed = 0, numFailedTests: failed = 0 } = report ?? {};
@@ -47,7 +46,8 @@ export function countsOf(report: VitestReport | undefined, exitCode: number): Co
 }
 
 /**
- * What failed, then a line for each step, then how long all took together, `minutes`: some steps run at once.
+ * Formats the skipped and failed tests, one line per step, and the total time. The total is passed as
+ * `minutes`, because some steps run concurrently.
  */
 export function summary(results: readonly Result[], minutes: number): readonly string[] {
   const line = (mark: string, name: string, took: number, rest = ""): string =>
@@ -62,7 +62,7 @@ export function summary(results: readonly Result[], minutes: number): readonly s
   ];
 }
 
-/** The last line of each command. */
+/** Formats the last line of every test command. */
 export function lastLine(all: readonly Outcome[]): string {
   const sum = (pick: (counts: Outcome) => number): number => all.reduce((total, one) => total + pick(one), 0);
   const counts = `${sum(({ passed }) => passed)} passed, ${sum(({ failed }) => failed)} failed`;
@@ -77,13 +77,10 @@ export const listSkipped = (report: VitestReport | undefined): readonly string[]
       .map(({ fullName }) => `${name} > ${fullName}`),
   );
 
-/**
- * The lines of a failure's text that the summary repeats: enough to know the cause from the end of a long
- * log.
- */
+/** The summary repeats enough of each failure to show its cause at the end of a long log. */
 const LINES_OF_A_FAILURE = 12;
 
-/** Each failed test of a run by name, with the beginning of what it said: what stands below the summary. */
+/** Lists each failed test with the start of its error message. */
 export function failuresOf(report: VitestReport | undefined): readonly string[] {
   return (report?.testResults ?? []).flatMap(({ name, message = "", assertionResults }) => {
     const failed = assertionResults.filter(({ status }) => status === "failed");

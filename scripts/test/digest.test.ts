@@ -18,7 +18,7 @@ const LOGS = [
   { pod: "shop-1-0", text: line("51.300", { msg: "opening -> open", from: "opening", to: "open", term: 4 }) },
 ];
 
-test("the agents' lines on one clock, without those that everybody says", () => {
+test("merges the agents' logs by time and omits routine lines", () => {
   expect(digest(LOGS, 10)).toEqual([
     "02:13:51.100 shop-0-0 the event loop stalled stalledMs=413",
     "02:13:51.300 shop-1-0 opening -> open term=4",
@@ -26,7 +26,7 @@ test("the agents' lines on one clock, without those that everybody says", () => 
   ]);
 });
 
-test("who came to lead stays in it, however long ago", () => {
+test("the agent log summary keeps changes of primary, however old they are", () => {
   const text = [
     line("40.000", { msg: "event Fenced", event: "the lease ended" }),
     ...["41", "42", "43", "44", "45"].map((at) => line(`${at}.000`, { msg: "replicas published" })),
@@ -39,7 +39,7 @@ test("who came to lead stays in it, however long ago", () => {
   ]);
 });
 
-test("the last ones, where there are more", () => {
+test("the agent log summary keeps the newest lines when it exceeds its limit", () => {
   expect(digest(LOGS, 1)).toEqual(['02:13:51.500 shop-0-0 leader known leader="shop-1.a"']);
   expect(digest([], 1)).toEqual([]);
 });

@@ -1,22 +1,21 @@
 /**
- * What the agents had to say at the end of a failed test, on one clock: CI keeps no files, only the end of
- * its log. Pure.
+ * Merges the agents' logs from a failed test into one short timeline, because CI keeps no files and only the
+ * end of its log.
  */
 import { fieldsOf } from "../../testkit/process/timeline";
 
-/** What a pod's container printed. */
 export interface PodLog {
   readonly pod: string;
   readonly text: string;
 }
 
-/** Said by the beginning of the line, or by its words. */
+/** Fields that the line's prefix or message already conveys. */
 const LEFT_OUT = new Set(["time", "level", "msg", "instance", "from", "to", "vote"]);
 const NOISE = /^(verb started|peer |role label)/;
 
 /**
- * Who came to lead, who ceased to, and how long an agent waited for a core: the cause lies long before the
- * end.
+ * Changes of primary and long stalls are kept even if they are old, because they often cause a much later
+ * failure.
  */
 const LEADERSHIP = /^event (Fenced|FailedOver|SwitchedOver|PrimaryElected)/;
 const LONG_STALL_MS = 300;
@@ -28,8 +27,8 @@ interface Line {
 }
 
 /**
- * `count` lines of all agents, oldest first: the last that tell of elections, events, fences and stalls, and
- * for one half those that decided who leads, however long ago.
+ * Selects `count` lines from all agents, oldest first. Half are the most recent lines. The other half prefers
+ * changes of primary and long stalls, however old they are.
  */
 export function digest(logs: readonly PodLog[], count: number): string[] {
   const lines = logs.flatMap(({ pod, text }) => text.split("\n").flatMap((line) => lineOf(pod, line) ?? []));

@@ -1,12 +1,12 @@
-/** The last words of the agents in each end-to-end test that failed: CI keeps its log alone. */
+/** Summarises the agents' logs for each failed end-to-end test, because CI keeps only its own log. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { digest } from "./digest";
 import { ROOT } from "./run";
 
-/** What failed tests leave behind, a folder each (test/e2e/evidence.ts); emptied by the next run. */
+/** Each failed test leaves a folder here (test/e2e/evidence.ts). The next run deletes them. */
 const EVIDENCE = join(ROOT, "out", "e2e-failure");
-/** Of each test's agents: a hand-over that went wrong, with what came before it. */
+/** Enough lines to show a failed switchover and what preceded it. */
 const LINES = 40;
 
 export function lastWords(): readonly string[] {

@@ -12,7 +12,7 @@ const namesOf = (command: string): readonly string[] =>
     .flat()
     .map(({ name }) => name);
 
-test("every project of vitest is run by `make test` or `make long`", () => {
+test("every Vitest project is run by `make test` or `make test-long`", () => {
   const projects = (config.test?.projects ?? []).flatMap((project) =>
     typeof project === "object" && "test" in project ? [project.test?.name] : [],
   );
@@ -20,12 +20,12 @@ test("every project of vitest is run by `make test` or `make long`", () => {
   expect([...namesOf("test"), ...namesOf("long")]).toEqual(expect.arrayContaining(projects));
 });
 
-test("the files of `make series` are there", () => {
+test("every file that `make test-series` lists exists", () => {
   const files = [...seriesFiles("process"), ...seriesFiles("process-long")];
   expect(files.filter((file) => !existsSync(join(ROOT, file)))).toEqual([]);
 });
 
-test("an unknown command is told the known ones", () => {
+test("an unknown test command is rejected with the list of commands", () => {
   expect(() => partsOf("everything")).toThrow(/^one of test, check, .*; got everything$/);
 });
 
@@ -37,7 +37,7 @@ const globs = new Map(
   ),
 );
 
-test("what docs/testing.md says to run for a change is there, in the project that it names", () => {
+test("every Vitest filter in docs/testing.md matches a file in its project", () => {
   const page = readFileSync(join(ROOT, "docs/testing.md"), "utf8");
   const commands = [...page.matchAll(/`vitest ([a-z][a-z0-9-]*) ([^`]+)`/g)];
   expect(commands.length).toBeGreaterThan(20);
@@ -51,7 +51,7 @@ test("what docs/testing.md says to run for a change is there, in the project tha
   expect(gone).toEqual([]);
 });
 
-test("a misspelt word is told with its line and what to do with a right one; code is not read", () => {
+test("the spell check reports a word with its line and a remedy, and skips code", () => {
   const page = "docs/testing.md";
   const [command, ...args] = spelling(`stdin://${page}`);
   const input = "A mysqld replicates.\nAnohter colour, `anohter`.\n\n```sh\nanohter\n```\n";
@@ -60,7 +60,7 @@ test("a misspelt word is told with its line and what to do with a right one; cod
   );
 });
 
-test("our own words are sorted, and no dictionary comes from elsewhere", () => {
+test("cspell.json has a sorted word list and no external dictionaries", () => {
   const text = readFileSync(join(ROOT, "cspell.json"), "utf8");
   const { words } = JSON.parse(text) as { words: string[] };
   expect(words).toEqual([...new Set(words)].sort());

@@ -1,4 +1,4 @@
-/** What the commands of docs/testing.md run, and what each part of it may take. */
+/** Defines the stages and time limits of the test commands in docs/testing.md. */
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { NODE } from "../../images/node";
@@ -7,17 +7,17 @@ import { lastWords } from "./evidence";
 import { ROOT, run, type Words } from "./run";
 import { seriesFiles, type SeriesProject } from "./series";
 
-/** Something that passes or fails, and has a line in the summary. */
+/** A step passes or fails, and has one line in the summary. */
 export interface Step {
   readonly name: string;
-  /** What it may take at most, on a machine that is four times slower than an idle one with two cores. */
+  /** The time limit. It allows for a machine that is four times slower than an idle one with two cores. */
   readonly minutes: number;
   readonly run: (minutes: number, print?: (output: string) => void) => Promise<Outcome>;
 }
 
 const tool = (name: string): string => join(ROOT, "node_modules", ".bin", name);
 
-/** A command that passes when it exits with 0. */
+/** Defines a step that passes if the command exits with 0. */
 function command(name: string, minutes: number, ...words: Words): Step {
   return {
     name,
@@ -33,8 +33,8 @@ const script = (name: string, minutes: number, ...words: Words): Step =>
   command(name, minutes, tool("tsx"), ...words);
 
 /**
- * A project of vitest, counted by its JSON report; a report that is missing or empty is a failure. On the
- * Node.js of the pods, as `npx vitest` runs it: this machine's may be older. `files`: these alone.
+ * Defines a step that runs a Vitest project, or only the given `files`. A missing or empty JSON report is a
+ * failure. Like `npx vitest`, it uses the pods' Node.js, because the host's may be older.
  */
 function vitest(project: string, minutes: number, files: readonly string[] = []): Step {
   const report = join(ROOT, "out", "test", `${project}.json`);
@@ -54,7 +54,7 @@ function vitest(project: string, minutes: number, files: readonly string[] = [])
   };
 }
 
-/** Of a project what runs on another series, too; it says which files these are. */
+/** Defines a step that lists and runs those files of a project that also support other MySQL series. */
 function ofSeries(project: SeriesProject, minutes: number): Step {
   const files = seriesFiles(project);
   const step = vitest(project, minutes, files);
@@ -71,8 +71,8 @@ const SPELT_WRONG =
   '$filename:$row $text: misspelt? If it is right, add it to "words" of cspell.json, by the alphabet';
 
 /**
- * `cspell.json` says what is checked, and has our own words. `page` takes one text from standard input
- * instead.
+ * `cspell.json` lists the files to check and the project's words. Pass a `stdin://` name as `page` to check
+ * standard input instead.
  */
 export const spelling = (...page: readonly string[]): Words => {
   const options = [
@@ -88,7 +88,7 @@ export const spelling = (...page: readonly string[]): Words => {
 
 const END_TO_END: ReadonlySet<string> = new Set(["e2e", "e2e-long", "changes"]);
 
-/** Part → its steps. More than one run at once, and print when they end. */
+/** The steps of each stage. Steps in one stage run concurrently and print their output when they finish. */
 const PARTS = {
   check: [
     command("types", 10, tool("tsc"), "--project", "."),
@@ -125,7 +125,7 @@ const PARTS = {
   "simulation-long": [command("simulation", 60, "make", "sim", "FROM=1")],
 } satisfies Record<string, readonly Step[]>;
 
-/** Command → its parts, fastest first. `test` is what CI runs. */
+/** The stages of each command, fastest first. CI runs `test`. */
 const COMMANDS: Readonly<Record<string, readonly (keyof typeof PARTS)[]>> = {
   test: ["check", "unit", "sandbox", "process", "faults", "e2e", "simulation"],
   check: ["check"],
@@ -151,7 +151,7 @@ const COMMANDS: Readonly<Record<string, readonly (keyof typeof PARTS)[]>> = {
   ],
 };
 
-/** What a command runs, part by part. @throws Error when there is no such command. */
+/** @throws Error if the command is unknown. */
 export function partsOf(name: string): readonly (readonly Step[])[] {
   const parts = COMMANDS[name];
   if (parts === undefined) throw new Error(`one of ${Object.keys(COMMANDS).join(", ")}; got ${name}`);

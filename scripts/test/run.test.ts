@@ -7,17 +7,17 @@ async function said(script: string, minutes: number) {
   return { code, output };
 }
 
-test("what a command printed comes whole, at its end, with its exit code", async () => {
+test("returns a command's complete output and its exit code", async () => {
   expect(await said("echo one; echo two >&2; exit 3", 1)).toEqual({ code: 3, output: "one\ntwo\n" });
 });
 
-test("at its limit a command is ended with all that it started", async () => {
+test("kills a command and its children at the time limit", async () => {
   const { code, output } = await said("sleep 600 & wait", 0.01);
   expect(code).toBe(1);
   expect(output).toBe("not done after 0 minutes: sh -c sleep 600 & wait\n");
 });
 
-test("a command that is not there fails, and is named", async () => {
+test("reports the name of a command that does not exist", async () => {
   let output = "";
   expect(await run(["no-such-command"], 1, (text) => (output = text))).not.toBe(0);
   expect(output).toContain("no-such-command");

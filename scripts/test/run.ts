@@ -1,27 +1,21 @@
-/**
- * Runs a command with a limit of time, in a process group of its own: its end is the end of all that it
- * started.
- */
+/** Runs a command with a time limit in its own process group, so that killing it also kills its children. */
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 
 export const ROOT = join(__dirname, "..", "..");
 
-/** A command and its arguments. */
 export type Words = readonly [command: string, ...args: string[]];
 
-/** The process groups under way. */
 const running = new Set<number>();
 
 function kill(group: number): void {
   try {
     process.kill(-group, "SIGKILL");
   } catch {
-    // It has ended by itself.
+    // The process group has already exited.
   }
 }
 
-/** Whoever interrupts us ends what we run, too. */
 export function endWithUs(): void {
   const end = (): void => {
     running.forEach(kill);
@@ -31,8 +25,8 @@ export function endWithUs(): void {
 }
 
 /**
- * Returns the command's exit code; 1 when it was ended because its minutes were over. It prints on our
- * terminal; with `print` all that it said is handed over at its end instead, for commands that run at once.
+ * Returns the command's exit code, or 1 if it timed out. Output goes to the terminal. If `print` is given, it
+ * receives the whole output at the end instead, which suits concurrent commands.
  */
 export function run(words: Words, minutes: number, print?: (output: string) => void): Promise<number> {
   const [command, ...args] = words;
