@@ -29,7 +29,7 @@ const mysql = clusterLabels("shop", "instance");
 const stranger = { app: "nginx" };
 
 const ALLOWED: readonly Flow[] = [
-  { what: "the API server asks a webhook", pod: "admission", way: "ingress", port: 3000 },
+  { what: "webhook calls from the API server", pod: "admission", way: "ingress", port: 3000 },
   { what: "the kubelet's probes", pod: "watcher", way: "ingress", port: 8081 },
   { what: "the kubelet's probes", pod: "admission", way: "ingress", port: 8081 },
   {
@@ -40,11 +40,11 @@ const ALLOWED: readonly Flow[] = [
     other: { app: "prometheus" },
     namespace: "monitoring",
   },
-  { what: "admission reads facts", pod: "admission", way: "egress", port: 6443 },
-  { what: "by the Service's port, where policies see that", pod: "watcher", way: "egress", port: 443 },
-  { what: "the controller writes", pod: "watcher", way: "egress", port: 6443 },
-  { what: "a name is looked up", pod: "watcher", way: "egress", port: 53, protocol: "UDP" },
-  { what: "a long answer", pod: "admission", way: "egress", port: 53 },
+  { what: "admission's reads from the API server", pod: "admission", way: "egress", port: 6443 },
+  { what: "API requests through the Service port", pod: "watcher", way: "egress", port: 443 },
+  { what: "the controller's writes to the API server", pod: "watcher", way: "egress", port: 6443 },
+  { what: "DNS over UDP", pod: "watcher", way: "egress", port: 53, protocol: "UDP" },
+  { what: "DNS over TCP", pod: "admission", way: "egress", port: 53 },
   { what: "OpenShift's DNS, behind its Service", pod: "watcher", way: "egress", port: 5353, protocol: "UDP" },
 ];
 
@@ -60,21 +60,21 @@ const call = (what: string, namespace: string, other = mysql): Flow => ({
 
 const REFUSED: readonly Flow[] = [
   {
-    what: "the controller never speaks SQL",
+    what: "SQL connections from the controller",
     pod: "watcher",
     way: "egress",
     port: 3306,
     other: mysql,
     namespace: "retail",
   },
-  { ...call("admission has no business with agents", "retail"), pod: "admission" },
-  call("9443 of somebody else", "retail", stranger),
-  { what: "9443 outside", pod: "watcher", way: "egress", port: 9443 },
-  { what: "the web", pod: "watcher", way: "egress", port: 80 },
+  { ...call("requests from admission to agents", "retail"), pod: "admission" },
+  call("the agent port of an unrelated pod", "retail", stranger),
+  { what: "the agent port outside the cluster", pod: "watcher", way: "egress", port: 9443 },
+  { what: "HTTP to the internet", pod: "watcher", way: "egress", port: 80 },
   { what: "the nodes' metadata service", pod: "admission", way: "egress", port: 80 },
-  { what: "nobody asks the controller for webhooks", pod: "watcher", way: "ingress", port: 3000 },
+  { what: "webhook calls to the controller", pod: "watcher", way: "ingress", port: 3000 },
   {
-    what: "another port of ours",
+    what: "other ports of the controller",
     pod: "watcher",
     way: "ingress",
     port: 9229,
@@ -82,7 +82,7 @@ const REFUSED: readonly Flow[] = [
     namespace: "retail",
   },
   {
-    what: "agents do not call the controller",
+    what: "requests from agents to the controller",
     pod: "watcher",
     way: "ingress",
     port: 9443,

@@ -35,23 +35,31 @@ describe("webhook diagnosis", () => {
     [
       "context deadline exceeded",
       { policies: ours({ PORPOISE_API_SERVER_ADDRESSES: "10.9.0.0/28" }) },
-      "the network policies (pepr-porpoise) let only 10.9.0.0/28 in at port 3000",
+      "the network policies (pepr-porpoise) allow only 10.9.0.0/28 to reach port 3000",
     ],
     [
       "context deadline exceeded",
       { policies: [{ metadata: { name: "deny-all" }, spec: { podSelector: {} } }] },
-      "the network policies (deny-all) let nobody in at port 3000",
+      "the network policies (deny-all) block all traffic to port 3000",
     ],
     ["context deadline exceeded", { ready: 0 }, "no admission pod is ready"],
     ['no endpoints available for service "pepr-porpoise"', { ready: 0 }, "no admission pod is ready"],
-    ["dial tcp 10.96.4.1:443: connect: connection refused", {}, "the Service leads to no admission pod"],
+    [
+      "dial tcp 10.96.4.1:443: connect: connection refused",
+      {},
+      "the webhook Service does not reach any admission pod",
+    ],
     [
       "tls: failed to verify certificate: x509: certificate signed by unknown authority",
       {},
       "the API server does not trust the webhooks' certificate",
     ],
-    ["proxyconnect tcp: dial tcp 10.1.1.1:3128: i/o timeout", {}, "the API server asks by a proxy"],
-    ["EOF", {}, "the webhooks do not answer as they should"],
+    [
+      "proxyconnect tcp: dial tcp 10.1.1.1:3128: i/o timeout",
+      {},
+      "the API server calls the webhooks through a proxy",
+    ],
+    ["EOF", {}, "the webhooks did not return a valid response"],
   ])('explains "%s" with the network state %j', (answer, seen, wanted) => {
     const { what, isOurs } = causeOf(answer, seen);
     expect(what.startsWith(wanted)).toBe(true);
@@ -86,7 +94,7 @@ describe("errors that are not attributed to Porpoise", () => {
 test("a missing CRD is attributed to Porpoise, so that the installer waits for it", () => {
   const reason = "the server could not find the requested resource";
   expect(obstacleOf({ status: 404, reason }, sight)).toEqual({
-    what: `this Kubernetes has no kind MySQLCluster: install Porpoise (${reason})`,
+    what: `the MySQLCluster CRD is missing: install Porpoise (${reason})`,
     isOurs: true,
   });
 });

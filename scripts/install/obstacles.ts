@@ -51,30 +51,31 @@ const DISTRUSTED = /x509|certificate|tls:/;
 export function obstacleOf({ status, reason }: Refusal, sight: Sight): Obstacle {
   const name = /failed calling webhook "([^"]+)"/.exec(reason)?.[1];
   if (status === 404)
-    return { what: `this Kubernetes has no kind MySQLCluster: install Porpoise (${reason})`, isOurs: true };
+    return { what: `the MySQLCluster CRD is missing: install Porpoise (${reason})`, isOurs: true };
   if (name === undefined) {
     const passes = status === 0 || status >= 500;
     return passes
       ? { what: reason, isOurs: true }
-      : { what: `a MySQLCluster could not be tried: ${reason}`, isOurs: false };
+      : { what: `the dry run of a MySQLCluster was rejected: ${reason}`, isOurs: false };
   }
-  if (!name.startsWith(MODULE)) return { what: `webhook ${name}, not of Porpoise: ${reason}`, isOurs: false };
+  if (!name.startsWith(MODULE))
+    return { what: `webhook ${name}, which is not part of Porpoise, failed: ${reason}`, isOurs: false };
   return { what: `${causeOf(reason, sight)} (${reason})`, isOurs: true };
 }
 
 function causeOf(reason: string, sight: Sight): string {
   if (DISTRUSTED.test(reason)) {
     return (
-      "the API server does not trust the webhooks' certificate. The controller tells it whom to trust: see " +
+      "the API server does not trust the webhooks' certificate. The controller publishes the CA bundle: see " +
       `kubectl -n ${NAMESPACE} logs deployment/${WATCHER}`
     );
   }
   if (/proxyconnect/.test(reason))
-    return "the API server asks by a proxy: its NO_PROXY must have .svc and the Services' network";
+    return "the API server calls the webhooks through a proxy: add .svc and the Service network to its NO_PROXY";
   if (sight.ready === 0) return `no admission pod is ready: see kubectl -n ${NAMESPACE} get pods`;
   if (REFUSED.test(reason))
-    return `the Service leads to no admission pod: see kubectl -n ${NAMESPACE} get endpointslices,pods`;
-  return UNREACHED.test(reason) ? closed(sight) : "the webhooks do not answer as they should";
+    return `the webhook Service does not reach any admission pod: see kubectl -n ${NAMESPACE} get endpointslices,pods`;
+  return UNREACHED.test(reason) ? closed(sight) : "the webhooks did not return a valid response";
 }
 
 /**
@@ -85,12 +86,12 @@ function closed({ port, policies }: Sight): string {
   const rules = limits.flatMap(({ spec }) => spec.ingress ?? []).filter(({ ports }) => hasPort(ports, port));
   const names = limits.map(({ metadata }) => metadata.name).join(", ");
   if (limits.length > 0 && rules.length === 0)
-    return `the network policies (${names}) let nobody in at port ${port} of the admission pods`;
+    return `the network policies (${names}) block all traffic to port ${port} of the admission pods`;
   if (rules.length > 0 && rules.every(({ from = [] }) => from.length > 0)) {
     const known = rules.flatMap(({ from = [] }) => from.flatMap(({ ipBlock }) => ipBlock?.cidr ?? []));
     return (
-      `the network policies (${names}) let only ${known.join(", ") || "some pods"} in at port ${port} of the admission ` +
-      "pods, and the API server may come from elsewhere: see PORPOISE_API_SERVER_ADDRESSES"
+      `the network policies (${names}) allow only ${known.join(", ") || "some pods"} to reach port ${port} of the admission ` +
+      "pods, and the API server may use another address: check PORPOISE_API_SERVER_ADDRESSES"
     );
   }
   const other = port === OPEN_PORT ? "" : `, or install with PORPOISE_WEBHOOK_PORT=${OPEN_PORT}`;

@@ -34,7 +34,7 @@ function namespacesOf(text: string | undefined): string[] {
   const wrong = namespaces.find((name) => !NAMESPACE_NAME.test(name) || NEVER.includes(name));
   if (wrong !== undefined) {
     throw new Error(
-      `PORPOISE_NAMESPACES: namespaces by name, commas between, none of ${NEVER.join(", ")}; got ${wrong}`,
+      `PORPOISE_NAMESPACES: must be a comma-separated list of namespace names other than ${NEVER.join(" and ")}; got ${wrong}`,
     );
   }
   return [...new Set(namespaces)].sort();
@@ -43,7 +43,7 @@ function namespacesOf(text: string | undefined): string[] {
 function portsOf(text = "443,6443"): number[] {
   const ports = listOf(text).map(Number);
   if (ports.length === 0 || !ports.every((port) => isPort(port, 1)))
-    throw new Error(`PORPOISE_API_SERVER_PORTS: ports, commas between; got ${text}`);
+    throw new Error(`PORPOISE_API_SERVER_PORTS: must be a comma-separated list of ports; got ${text}`);
   return ports;
 }
 
@@ -51,7 +51,9 @@ function portsOf(text = "443,6443"): number[] {
 function webhookPortOf(text = ""): number {
   const port = text === "" ? WEBHOOK_PORT : Number(text);
   if (!isPort(port, 1_024) || port === METRICS_PORT)
-    throw new Error(`PORPOISE_WEBHOOK_PORT: a port from 1024 to 65535, not ${METRICS_PORT}; got ${text}`);
+    throw new Error(
+      `PORPOISE_WEBHOOK_PORT: must be a port from 1024 to 65535 other than ${METRICS_PORT}; got ${text}`,
+    );
   return port;
 }
 
@@ -63,7 +65,7 @@ function networksOf(text: string | undefined): string[] {
   const wrong = networks.find((network) => !isNetwork(network));
   if (wrong !== undefined) {
     throw new Error(
-      `PORPOISE_API_SERVER_ADDRESSES: networks such as 10.0.0.0/28, commas between; got ${wrong}`,
+      `PORPOISE_API_SERVER_ADDRESSES: must be a comma-separated list of CIDR ranges such as 10.0.0.0/28; got ${wrong}`,
     );
   }
   return networks;
@@ -75,7 +77,7 @@ function isNetwork(text: string): boolean {
 }
 
 function isTrue(name: string, text = ""): boolean {
-  if (!["", "true", "false"].includes(text)) throw new Error(`${name}: true or false; got ${text}`);
+  if (!["", "true", "false"].includes(text)) throw new Error(`${name}: must be true or false; got ${text}`);
   return text === "true";
 }
 

@@ -36,7 +36,7 @@ export async function writeSums(folder: string): Promise<void> {
 export async function releaseFaults(folder: string, version: string): Promise<string[]> {
   const names = readdirSync(folder).filter((name) => name !== SUMS);
   const absent = Object.values(fileNames(version)).filter((name) => !names.includes(name));
-  if (absent.length > 0) return absent.map((name) => `${name} is not there`);
+  if (absent.length > 0) return absent.map((name) => `${name} is missing`);
   const sums = new Map(
     readFileSync(join(folder, SUMS), "utf8")
       .split("\n")
@@ -44,10 +44,14 @@ export async function releaseFaults(folder: string, version: string): Promise<st
   );
   const faults: string[] = [];
   for (const name of names)
-    if ((await sumOf(join(folder, name))) !== sums.get(name)) faults.push(`${name} has another checksum`);
+    if ((await sumOf(join(folder, name))) !== sums.get(name))
+      faults.push(`${name} does not match its checksum`);
   const others = new Set([...versionsOfManifest(folder, version), ...versionsOfChart(folder, version)]);
   others.delete(version);
-  return [...faults, ...[...others].map((other) => `manifest or chart are of ${other}, not of ${version}`)];
+  return [
+    ...faults,
+    ...[...others].map((other) => `the manifest or chart specifies ${other} instead of ${version}`),
+  ];
 }
 
 function versionsOfManifest(folder: string, version: string): string[] {

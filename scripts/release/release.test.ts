@@ -34,13 +34,13 @@ test("a complete release passes verification and sha256sum --check", async () =>
 test("release verification reports missing files, modified files and wrong versions", async () => {
   await releaseOf("1.2.3", "1.2.2", "1.2.1");
   expect(await releaseFaults(folder, "1.2.3")).toEqual([
-    "manifest or chart are of 1.2.2, not of 1.2.3",
-    "manifest or chart are of 1.2.1, not of 1.2.3",
+    "the manifest or chart specifies 1.2.2 instead of 1.2.3",
+    "the manifest or chart specifies 1.2.1 instead of 1.2.3",
   ]);
   appendFileSync(join(folder, "porpoise-1.2.3.tgz"), "!");
-  expect(await releaseFaults(folder, "1.2.3")).toContain("porpoise-1.2.3.tgz has another checksum");
+  expect(await releaseFaults(folder, "1.2.3")).toContain("porpoise-1.2.3.tgz does not match its checksum");
   rmSync(join(folder, "porpoise.yaml"));
-  expect(await releaseFaults(folder, "1.2.3")).toEqual(["porpoise.yaml is not there"]);
+  expect(await releaseFaults(folder, "1.2.3")).toEqual(["porpoise.yaml is missing"]);
 });
 
 test("formats package URLs for npm and Debian packages", () => {

@@ -8,11 +8,16 @@ const report = (numPassedTests: number, numFailedTests: number) => ({
 });
 
 test.each([
-  { name: "all passed", report: report(7, 0), exit: 0, counts: { passed: 7, failed: 0 } },
-  { name: "some failed", report: report(7, 2), exit: 1, counts: { passed: 7, failed: 2 } },
-  { name: "a file that does not load", report: report(7, 0), exit: 1, counts: { passed: 7, failed: 1 } },
+  { name: "all tests passed", report: report(7, 0), exit: 0, counts: { passed: 7, failed: 0 } },
+  { name: "some tests failed", report: report(7, 2), exit: 1, counts: { passed: 7, failed: 2 } },
+  { name: "a file failed to load", report: report(7, 0), exit: 1, counts: { passed: 7, failed: 1 } },
   { name: "nothing ran", report: report(0, 0), exit: 0, counts: { passed: 0, failed: 1 } },
-  { name: "no report: it was killed", report: undefined, exit: 137, counts: { passed: 0, failed: 1 } },
+  {
+    name: "Vitest was killed before it wrote a report",
+    report: undefined,
+    exit: 137,
+    counts: { passed: 0, failed: 1 },
+  },
 ])("counts the results when $name", ({ report: found, exit, counts }) =>
   expect(countsOf(found, exit)).toEqual(counts),
 );

@@ -16,6 +16,6 @@ export function lastWords(): readonly string[] {
     const logs = readdirSync(folder)
       .filter((file) => file.endsWith(".log"))
       .map((file) => ({ pod: basename(file, ".log"), text: readFileSync(join(folder, file), "utf8") }));
-    return [`agents of ${test}`, ...digest(logs, LINES)].join("\n      ");
+    return [`agent logs of ${test}`, ...digest(logs, LINES)].join("\n      ");
   });
 }

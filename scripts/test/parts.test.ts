@@ -26,7 +26,9 @@ test("every file that `make test-series` lists exists", () => {
 });
 
 test("an unknown test command is rejected with the list of commands", () => {
-  expect(() => partsOf("everything")).toThrow(/^one of test, check, .*; got everything$/);
+  expect(() => partsOf("everything")).toThrow(
+    /^the test command must be one of test, check, .*; got everything$/,
+  );
 });
 
 const globs = new Map(
@@ -56,7 +58,7 @@ test("the spell check reports a word with its line and a remedy, and skips code"
   const [command, ...args] = spelling(`stdin://${page}`);
   const input = "A mysqld replicates.\nAnohter colour, `anohter`.\n\n```sh\nanohter\n```\n";
   expect(spawnSync(command, args, { cwd: ROOT, input, encoding: "utf8" }).stdout).toBe(
-    `${page}:2 Anohter: misspelt? If it is right, add it to "words" of cspell.json, by the alphabet\n`,
+    `${page}:2 Anohter: unknown word. If it is correct, add it to "words" in cspell.json, in alphabetical order\n`,
   );
 });
 

@@ -68,7 +68,7 @@ function ofSeries(project: SeriesProject, minutes: number): Step {
 }
 
 const SPELT_WRONG =
-  '$filename:$row $text: misspelt? If it is right, add it to "words" of cspell.json, by the alphabet';
+  '$filename:$row $text: unknown word. If it is correct, add it to "words" in cspell.json, in alphabetical order';
 
 /**
  * `cspell.json` lists the files to check and the project's words. Pass a `stdin://` name as `page` to check
@@ -92,24 +92,24 @@ const END_TO_END: ReadonlySet<string> = new Set(["e2e", "e2e-long", "changes"]);
 const PARTS = {
   check: [
     command("types", 10, tool("tsc"), "--project", "."),
-    command("types of the console's page", 10, tool("tsc"), "--project", "cli/console/page"),
-    command("types of the simulator", 10, tool("tsc"), "--project", "test"),
+    command("console page types", 10, tool("tsc"), "--project", "cli/console/page"),
+    command("simulator types", 10, tool("tsc"), "--project", "test"),
     command("lint", 10, tool("oxlint")),
     command("format", 10, tool("oxfmt"), "--check", "--config", ".prettierrc.json", "**/*.{ts,tsx}"),
     command("spelling", 10, ...spelling()),
     script("build", 10, "scripts/build.ts"),
   ],
   unit: [vitest("unit", 20)],
-  sandbox: [script("what the sandbox is made of", 45, "sandbox/main.ts", "build")],
+  sandbox: [script("sandbox build", 45, "sandbox/main.ts", "build")],
   process: [vitest("process", 20)],
   faults: [
-    script("real faults", 20, "test/faults/main.ts", "ci"),
-    script("real faults of a group", 20, "test/faults/main.ts", "ci", "group"),
+    script("fault injection", 20, "test/faults/main.ts", "ci"),
+    script("Group Replication faults", 20, "test/faults/main.ts", "ci", "group"),
   ],
   e2e: [vitest("e2e", 45)],
   simulation: [
-    command("simulation", 10, "make", "sim", "FROM=1", "MINUTES=5"),
-    command("spoilt input", 5, "make", "fuzz", "SEED=1", "MINUTES=1"),
+    command("simulation", 10, "make", "test-sim", "FROM=1", "MINUTES=5"),
+    command("fuzzing", 5, "make", "test-fuzz", "SEED=1", "MINUTES=1"),
   ],
 
   console: [vitest("console", 20)],
@@ -121,8 +121,10 @@ const PARTS = {
   "e2e-long": [vitest("e2e-long", 90)],
   changes: [vitest("changes", 60)],
   "first-steps": [vitest("first-steps", 90)],
-  "faults-long": [command("drawn faults", 45, "make", "faults", "N=42", "SEED=7", "MEMBERS=3,2+witness,5")],
-  "simulation-long": [command("simulation", 60, "make", "sim", "FROM=1")],
+  "faults-long": [
+    command("random faults", 45, "make", "test-faults", "N=42", "SEED=7", "MEMBERS=3,2+witness,5"),
+  ],
+  "simulation-long": [command("simulation", 60, "make", "test-sim", "FROM=1")],
 } satisfies Record<string, readonly Step[]>;
 
 /** The stages of each command, fastest first. CI runs `test`. */
@@ -154,6 +156,7 @@ const COMMANDS: Readonly<Record<string, readonly (keyof typeof PARTS)[]>> = {
 /** @throws Error if the command is unknown. */
 export function partsOf(name: string): readonly (readonly Step[])[] {
   const parts = COMMANDS[name];
-  if (parts === undefined) throw new Error(`one of ${Object.keys(COMMANDS).join(", ")}; got ${name}`);
+  if (parts === undefined)
+    throw new Error(`the test command must be one of ${Object.keys(COMMANDS).join(", ")}; got ${name}`);
   return parts.map((part) => PARTS[part]);
 }

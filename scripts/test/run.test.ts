@@ -14,7 +14,7 @@ test("returns a command's complete output and its exit code", async () => {
 test("kills a command and its children at the time limit", async () => {
   const { code, output } = await said("sleep 600 & wait", 0.01);
   expect(code).toBe(1);
-  expect(output).toBe("not done after 0 minutes: sh -c sleep 600 & wait\n");
+  expect(output).toBe("timed out after 0 min: sh -c sleep 600 & wait\n");
 });
 
 test("reports the name of a command that does not exist", async () => {

@@ -43,7 +43,7 @@ export function run(words: Words, minutes: number, print?: (output: string) => v
   const say = (text: string): void => void (output += text);
   for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", say);
   const limit = setTimeout(() => {
-    say(`not done after ${Math.round(minutes)} minutes: ${words.join(" ")}\n`);
+    say(`timed out after ${Math.round(minutes)} min: ${words.join(" ")}\n`);
     if (group !== undefined) kill(group);
   }, minutes * 60_000);
   if (group !== undefined) running.add(group);
