@@ -1,4 +1,4 @@
-/** Nobody is led to the address of a pod that is gone: another pod, anybody's, may have it by now. */
+/** A Service must not route to the address of a deleted pod, because any other pod may have reused it. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { KubeObject } from "../../kube/objects";
 import { FakeKube, primarySlice, sample } from "../../testkit/controller/fakes";
@@ -13,7 +13,7 @@ const labels = { "porpoise.dev/cluster": "shop" };
 let kube: FakeKube;
 let watch: DeadEndpoints;
 let logged: string[];
-/** The word of the watches is late: what they know. */
+/** If set, the outdated objects that the cache returns. */
 let late: readonly KubeObject[] | undefined;
 /** Whether the cache has all of the cluster's objects. */
 let isKept: boolean;
@@ -63,13 +63,13 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** A watch tells that something of the cluster has changed; then so much time goes by. */
+/** Simulates a watch event for the cluster, then advances the clock. */
 async function told(ms: number): Promise<void> {
   void watch.look(SHOP);
   await vi.advanceTimersByTimeAsync(ms);
 }
 
-test("a pod that lives keeps its endpoint, ready or not, and nothing is asked", async () => {
+test("keeps the endpoint of a running pod, ready or not, without any API request", async () => {
   pod("shop-0-0", { ip: "10.0.0.1", phase: "Running" });
   const get = vi.spyOn(kube, "get");
   await told(60_000);
@@ -82,7 +82,7 @@ test.each<{ name: string; become: () => unknown; afterMs: number }>([
   { name: "has ended", become: () => pod("shop-0-0", { ip: "10.0.0.1", phase: "Failed" }), afterMs: 3_000 },
   { name: "waits for a node", become: () => pod("shop-0-0", { node: "", phase: "Pending" }), afterMs: 3_000 },
   { name: "has another address", become: () => pod("shop-0-0", { ip: "10.0.0.7" }), afterMs: 10_000 },
-])("its pod $name: the address is taken out, $afterMs ms later", async ({ become, afterMs }) => {
+])("removes the endpoint after $afterMs ms when its pod $name", async ({ become, afterMs }) => {
   become();
   await told(afterMs - 1);
   expect(ips()).toEqual(["10.0.0.1"]);
@@ -92,7 +92,7 @@ test.each<{ name: string; become: () => unknown; afterMs: number }>([
   expect(logged).toEqual(["leads no more to pods that are gone"]);
 });
 
-test("a pod that is made anew does not put it off, though nobody knows its address yet", async () => {
+test("a recreated pod without an address does not delay the removal", async () => {
   remove("Pod retail/shop-0-0");
   await told(1_000);
   pod("shop-0-0", { phase: "Pending" });
@@ -100,7 +100,7 @@ test("a pod that is made anew does not put it off, though nobody knows its addre
   expect(ips()).toEqual([]);
 });
 
-test("a leader that takes over in time writes its slice undisturbed", async () => {
+test("does not patch the slice if a new leader publishes within the grace period", async () => {
   remove("Pod retail/shop-0-0");
   await told(2_000);
   pod("shop-1-0", { ip: "10.0.0.2" });
@@ -111,7 +111,7 @@ test("a leader that takes over in time writes its slice undisturbed", async () =
   expect(patch).not.toHaveBeenCalled();
 });
 
-test("a leader that publishes between our look and our write wins", async () => {
+test("does not overwrite a leader that publishes between the read and the patch", async () => {
   remove("Pod retail/shop-0-0");
   const get = kube.get.bind(kube);
   vi.spyOn(kube, "get").mockImplementation(async (ref) => {
@@ -126,13 +126,13 @@ test("a leader that publishes between our look and our write wins", async () => 
   expect(logged).toEqual([]);
 });
 
-test("what the watches say is not believed: the API server is asked", async () => {
+test("confirms a stale endpoint with the API server before removing it", async () => {
   late = [primarySlice("10.0.0.1")];
   await told(60_000);
   expect(ips()).toEqual(["10.0.0.1"]);
 });
 
-test("of several only those are taken out that are gone", async () => {
+test("removes only the stale endpoints of a slice", async () => {
   const slice = primarySlice("10.0.0.1");
   const [first] = slice.endpoints;
   const targetRef = { kind: "Pod", name: "shop-1-0" };
@@ -141,7 +141,7 @@ test("of several only those are taken out that are gone", async () => {
   expect(ips()).toEqual(["10.0.0.1"]);
 });
 
-test("slices that Kubernetes keeps by a selector are its own", async () => {
+test("ignores slices that Kubernetes manages through a selector", async () => {
   const { metadata, ...slice } = primarySlice("10.0.0.9", "shop-9-0");
   const name = "shop-instances-x7k2p";
   kube.put({ ...slice, metadata: { ...metadata, name, annotations: {} } });
@@ -149,7 +149,7 @@ test("slices that Kubernetes keeps by a selector are its own", async () => {
   expect(ips(`EndpointSlice retail/${name}`)).toEqual(["10.0.0.9"]);
 });
 
-test("a namespace too large for the cache is looked after as well", async () => {
+test("removes stale endpoints in a namespace that is too large for the cache", async () => {
   isKept = false;
   await told(3_000);
   expect(ips()).toEqual(["10.0.0.1"]);
@@ -158,7 +158,7 @@ test("a namespace too large for the cache is looked after as well", async () => 
   expect(ips()).toEqual([]);
 });
 
-test("an API server that fails is asked again", async () => {
+test("retries after an API server error", async () => {
   remove("Pod retail/shop-0-0");
   const patch = vi.spyOn(kube, "patch").mockRejectedValueOnce(new Error("no answer"));
   await told(3_000);

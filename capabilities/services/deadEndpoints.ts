@@ -1,7 +1,7 @@
 /**
- * Takes endpoints out whose pod is gone (staleEndpoint.ts), of any cluster, whatever else is done or not done
- * with it. The cache says when to look closer; what is written rests on what the API server says then, and on
- * the slice being still the one that was read: a leader that publishes at that moment wins.
+ * Removes endpoints whose pod no longer exists (staleEndpoint.ts), whether or not the cluster is being
+ * reconciled. The cache only identifies candidates. Each removal is confirmed with the API server and is
+ * conditional on the slice's resource version, so a concurrent write by a leader wins.
  */
 import { LABEL } from "../../api/kinds/labels";
 import type { Cache } from "../../kube/cache";
@@ -14,7 +14,6 @@ import { errorText } from "../../api/kinds/errorText";
 const SLICES = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice" };
 const PODS = { apiVersion: "v1", kind: "Pod" };
 
-/** After a call that failed. */
 const AGAIN_MS = 5_000;
 
 export interface DeadEndpointsPorts {
@@ -23,7 +22,7 @@ export interface DeadEndpointsPorts {
   readonly log: Log;
 }
 
-/** An endpoint without its pod, as the cache has it. */
+/** An endpoint that has no matching pod in the cache. */
 interface Lost {
   readonly slice: Slice;
   readonly address: string;
@@ -33,9 +32,9 @@ interface Lost {
 const keyOf = ({ slice, address }: Lost): string => `${slice.metadata.name} ${address}`;
 
 export class DeadEndpoints {
-  /** By cluster: when an endpoint that lost its pod is to go, ms since 1970. */
+  /** The removal deadline of each stale endpoint, in Unix milliseconds, by cluster. */
   private readonly ends = new Map<string, ReadonlyMap<string, number>>();
-  /** By cluster: the next look. */
+  /** The timer for each cluster's next check. */
   private readonly timers = new Map<string, NodeJS.Timeout>();
   private readonly busy = new Set<string>();
 
@@ -46,15 +45,15 @@ export class DeadEndpoints {
   }
 
   /**
-   * To be called when something of this cluster ("namespace/name") has changed, and now and then: a watch's
-   * word may be lost. Costs no call while every endpoint has its pod. Never throws.
+   * Call this when an object of the cluster ("namespace/name") changes, and periodically in case a watch
+   * event was lost. It makes no API request while every endpoint has its pod, and never throws.
    */
   async look(cluster: string): Promise<void> {
     const lost = await this.find(cluster).catch(() => undefined);
     if (lost === undefined) return this.lookIn(cluster, AGAIN_MS);
     const before = this.ends.get(cluster);
     const nowMs = Date.now();
-    // The first reason holds: a pod that is made anew has another address, also while nobody knows it.
+    // Keep the earliest deadline: a recreated pod has a different address even before that is reported.
     const endOf = (one: Lost): number =>
       Math.min(before?.get(keyOf(one)) ?? Infinity, nowMs + one.patienceMs);
     const ends = new Map(lost.map((one) => [keyOf(one), endOf(one)]));
@@ -70,7 +69,7 @@ export class DeadEndpoints {
       );
   }
 
-  /** In place of the look that was to come; undefined = none is needed. */
+  /** Replaces the scheduled check, or cancels it if `ms` is undefined. */
   private lookIn(cluster: string, ms: number | undefined): void {
     clearTimeout(this.timers.get(cluster));
     this.timers.delete(cluster);
@@ -82,7 +81,7 @@ export class DeadEndpoints {
     const { cache, kube } = this.ports;
     const known = async <T extends KubeObject>(kind: typeof PODS): Promise<readonly T[]> => {
       const query = { ...kind, namespace, labels: { [LABEL.cluster]: name } };
-      // What is too large for the cache is asked for.
+      // Objects that do not fit in the cache are listed from the API server.
       return (cache.list(query) as readonly T[] | undefined) ?? kube.list<T>(query);
     };
     const slices = (await known<Slice>(SLICES)).filter(isPublished);
@@ -108,7 +107,7 @@ export class DeadEndpoints {
       const gone = await this.remove(known, addresses);
       if (gone.length > 0) log.info({ service: key, addresses: gone }, "leads no more to pods that are gone");
     } catch (error) {
-      // 409: its leader has just written it, and we hear of that.
+      // A conflict means that the leader has just written the slice, and the watch will report that.
       if (!(error instanceof KubeError && error.status === 409)) {
         log.warn(
           { service: key, addresses, error: errorText(error) },
@@ -121,7 +120,10 @@ export class DeadEndpoints {
     }
   }
 
-  /** @returns the addresses that were taken out. @throws KubeError */
+  /**
+   * Returns the addresses that were removed.
+   * @throws KubeError
+   */
   private async remove(known: KubeObject, addresses: readonly string[]): Promise<string[]> {
     const { kube } = this.ports;
     const ref = refOf(known);
@@ -136,7 +138,8 @@ export class DeadEndpoints {
       }),
     );
     if (!isGone.includes(true)) return [];
-    // Removed, not marked as not ready: a leader that finds its address there takes the slice for its own.
+    // Marking the endpoint as not ready is not enough: a leader that finds its address in the slice assumes
+    // that the slice is up to date.
     await kube.patch(ref, {
       metadata: { resourceVersion: slice?.metadata.resourceVersion },
       endpoints: endpoints.filter((_, index) => isGone[index] === false),

@@ -1,4 +1,4 @@
-/** Available means that clients get there: the Service leads to the primary. */
+/** The Available condition requires that the primary Service routes to the primary. */
 import { beforeEach, expect, test } from "vitest";
 import { primarySlice } from "../../testkit/controller/fakes";
 import { VOTERS, PlayedCluster } from "../../testkit/controller/playedCluster";
@@ -14,7 +14,7 @@ beforeEach(async () => {
   expect(w.condition("Available").status).toBe("True");
 });
 
-test("a primary that nobody is led to is not available, for the reason that the API server gave its agent", async () => {
+test("reports NotPublished with the agent's API error when the Service does not route to the primary", async () => {
   w.serve(VOTERS, { unpublished: REFUSED });
   w.kube.objects.delete(SLICE);
   expect(await w.run()).toEqual({ requeueAfterMs: 2_000 });
@@ -31,14 +31,17 @@ test.each([
   { name: "nobody", slice: { ...primarySlice(), endpoints: [] } },
   { name: "nobody, as the API server writes it", slice: { ...primarySlice(), endpoints: null } },
   { name: "another member", slice: primarySlice("10.0.0.2", "shop-1-0") },
-])("a slice that leads to $name; an agent of a former release does not say why", async ({ slice }) => {
-  w.kube.put(slice);
-  await w.run();
-  expect(w.condition("Available")).toMatchObject({ status: "False", reason: "NotPublished" });
-  expect(w.condition("Available").message).toMatch(/see: kubectl logs shop-0-0$/);
-});
+])(
+  "refers to the pod's log when the slice has $name and an older agent reports no cause",
+  async ({ slice }) => {
+    w.kube.put(slice);
+    await w.run();
+    expect(w.condition("Available")).toMatchObject({ status: "False", reason: "NotPublished" });
+    expect(w.condition("Available").message).toMatch(/see: kubectl logs shop-0-0$/);
+  },
+);
 
-test("an agent that could not look, while the Service leads to it, is no fault", async () => {
+test("stays Available if the agent cannot read the slice but the Service routes to the primary", async () => {
   w.serve(VOTERS, { unpublished: "no answer" });
   await w.run();
   expect(w.condition("Available").status).toBe("True");

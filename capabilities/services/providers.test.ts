@@ -1,4 +1,4 @@
-/** examples/services/: each provider's load balancer finds on the Service what its documentation names. */
+/** Checks that each file in examples/services/ produces the Service that its provider documents. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
@@ -10,7 +10,7 @@ import { services } from "./services";
 const FOLDER = join(__dirname, "../../examples/services");
 const INTERNAL = { loadBalancerSourceRanges: ["10.0.0.0/8"] };
 
-/** Exactly these annotations and this class: one more could mean another load balancer. */
+/** Annotations and class must match exactly, because an extra one could select a different load balancer. */
 const ASKED: Readonly<Record<string, { annotations: object; loadBalancerClass?: string; spec: object }>> = {
   // kubernetes-sigs.github.io/aws-load-balancer-controller/latest/guide/service/nlb and /annotations
   "eks.yaml": {
@@ -32,20 +32,23 @@ const ASKED: Readonly<Record<string, { annotations: object; loadBalancerClass?: 
   "metallb.yaml": { annotations: { "metallb.io/address-pool": "databases" }, spec: {} },
 };
 
-test("every example is looked at", () => {
+test("every Service example has an expectation", () => {
   expect(readdirSync(FOLDER).sort()).toEqual(Object.keys(ASKED).sort());
 });
 
-test.each(Object.entries(ASKED))("%s", (file, { annotations, loadBalancerClass, spec }) => {
-  const { spec: wanted } = load(readFileSync(join(FOLDER, file), "utf8")) as MySQLCluster;
-  const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
-  const made = services(place, withDefaults(wanted));
-  const balanced = made.filter((service) => service.spec?.type === "LoadBalancer");
-  expect(balanced.map(({ metadata }) => metadata.name)).toContain("shop-primary");
-  for (const service of balanced) {
-    expect(service.metadata.annotations).toEqual(annotations);
-    expect(service.spec?.loadBalancerClass).toBe(loadBalancerClass);
-    expect(service.spec).toMatchObject({ ...spec, ports: [{ port: 3306 }] });
-    expect(service.spec?.externalTrafficPolicy).toBeUndefined(); // Every node leads to the primary.
-  }
-});
+test.each(Object.entries(ASKED))(
+  "%s produces the provider's load balancer settings",
+  (file, { annotations, loadBalancerClass, spec }) => {
+    const { spec: wanted } = load(readFileSync(join(FOLDER, file), "utf8")) as MySQLCluster;
+    const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
+    const made = services(place, withDefaults(wanted));
+    const balanced = made.filter((service) => service.spec?.type === "LoadBalancer");
+    expect(balanced.map(({ metadata }) => metadata.name)).toContain("shop-primary");
+    for (const service of balanced) {
+      expect(service.metadata.annotations).toEqual(annotations);
+      expect(service.spec?.loadBalancerClass).toBe(loadBalancerClass);
+      expect(service.spec).toMatchObject({ ...spec, ports: [{ port: 3306 }] });
+      expect(service.spec?.externalTrafficPolicy).toBeUndefined(); // Every node routes to the primary.
+    }
+  },
+);

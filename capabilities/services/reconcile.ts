@@ -1,6 +1,4 @@
-/**
- * Applies the Services; those of pools that are gone go too, with the slices that the agents wrote for them.
- */
+/** Applies the cluster's Services, and deletes obsolete ones together with the agents' EndpointSlices. */
 import { LABEL } from "../../api/kinds/labels";
 import { hasProxy, wantsBothFamilies } from "../../api/plan/services";
 import { planOf } from "../../api/plan/plan";
@@ -15,9 +13,9 @@ import { names } from "../../api/kinds/names";
 export async function reconcileServices(context: Context): Promise<Partial<Observed>> {
   const pools = (context.cluster.spec.readReplicas ?? []).map(({ name }) => name);
   const wanted = services(placeOf(context), context.cluster.spec, await frontLeadsTo(context));
-  // Clients that know the address of a proxy that is turned off still come.
+  // Clients may still use the cached address of a proxy that was just disabled.
   const late = (await areThere(context)) ? [names.proxy(context.name)] : [];
-  // First what goes: a quota that refuses the others may wait for it.
+  // Delete first, because a quota may reject new Services until the old ones are gone.
   await prune(context, [...new Set([...wanted.map(({ metadata }) => metadata.name), ...late])]);
   await pruneSecond(context);
   const foreign = await context.applier.all(wanted, { dependents: dependentsOf(context.name, pools) });
@@ -25,8 +23,8 @@ export async function reconcileServices(context: Context): Promise<Partial<Obser
 }
 
 /**
- * To the proxies as soon as one takes connections; from then on until they are turned off. If it went back
- * and forth, each lapse of theirs would send all clients round them.
+ * The main Service switches to the proxies once one is ready, and stays there until they are disabled.
+ * Otherwise every brief proxy outage would make all clients bypass them.
  */
 async function frontLeadsTo(context: Context): Promise<"primary" | "proxy"> {
   if (!hasProxy(context.cluster.spec)) return "primary";
@@ -34,7 +32,9 @@ async function frontLeadsTo(context: Context): Promise<"primary" | "proxy"> {
   return (await frontLeadsToProxies(context)) ? "proxy" : "primary";
 }
 
-/** A pod publishes its address under these names: nobody else's Service may have one of them. */
+/**
+ * Pods publish their addresses under these names, so they must wait if an unrelated Service has one of them.
+ */
 function dependentsOf(c: string, pools: readonly string[]): (service: KubeObject) => Dependents {
   const common = [names.primaryService(c), names.replicasService(c), names.instancesService(c)];
   return ({ metadata: { name } }) => {
@@ -59,7 +59,7 @@ async function prune({ kube, cluster, name, namespace }: Context, wanted: readon
   }
 }
 
-/** Nobody keeps the slices of a second family once no Service wants one. */
+/** The agents stop maintaining slices for a second IP family once no Service is dual-stack. */
 async function pruneSecond({ kube, cluster, name, namespace }: Context): Promise<void> {
   if (wantsBothFamilies(cluster.spec)) return;
   const ref = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", namespace };
@@ -67,6 +67,6 @@ async function pruneSecond({ kube, cluster, name, namespace }: Context): Promise
   for (const { metadata } of stored.filter(isSecondSlice)) await kube.delete({ ...ref, name: metadata.name });
 }
 
-/** Its Service has the label that Kubernetes knows it by. */
+/** Recognises the slice by comparing its name with the Service named in its label. */
 const isSecondSlice = ({ metadata }: KubeObject): boolean =>
   metadata.name === names.secondSlice(metadata.labels?.["kubernetes.io/service-name"] ?? "");

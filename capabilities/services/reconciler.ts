@@ -1,4 +1,4 @@
-/** The Services, and whether clients get through them to the primary. */
+/** The reconcilers that manage the Services and check that they route to the primary. */
 import { names } from "../../api/kinds/names";
 import { KEEP } from "../../api/kinds/rights";
 import { portOf, SERVICES } from "../../api/plan/services";
@@ -50,19 +50,19 @@ export const servicesReconciler: Reconciler = {
   },
 };
 
-/** Comes after members: the agents say who leads. */
+/** Runs after the members reconciler, which learns from the agents who the primary is. */
 export const endpointsReconciler: Reconciler = {
   name: "endpoints",
   reconcile: reconcileEndpoints,
   conditions: (facts) => unpublished(facts),
-  // A Service that is about to lead to a new primary: no watch tells that it does.
+  // No watch reports when the Service starts routing to a new primary, so the reconciler polls.
   comeAgainMs: (after) =>
     after.phase === "Ready" && conditionIn(after, "Available")?.reason === "NotPublished"
       ? DEGRADED_MS
       : undefined,
 };
 
-/** It leads, and clients do not get to it. One that comes back from a stop has not started before they do. */
+/** Reports a primary that clients cannot reach. A cluster that is starting stays "Stopped" until they can. */
 function unpublished({ cluster, observed, members: { writer } }: Facts): readonly Finding[] {
   const why = observed.unpublished;
   if (why === undefined || !writer || isStopped(cluster)) return [];

@@ -6,21 +6,21 @@ import { dataServices, poolServices, services } from "./services";
 
 const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
 
-test("the cluster's Services", () => {
+test("builds the default Services of a cluster", () => {
   expectGolden(services(place, {}), join(__dirname, "testdata", "services.yaml"));
 });
 
-test("a pool has a Service of its own, without a selector too", () => {
+test("a pool has its own Service without a selector", () => {
   const [pool] = poolServices(place, { readReplicas: [{ name: "reports" }] });
   expect(pool).toMatchObject({ metadata: { name: "shop-reports" }, spec: { type: "ClusterIP" } });
   expect(pool?.spec?.selector).toBeUndefined();
 });
 
-test("no data Service has a selector: Kubernetes must not take healthy pods out after an API outage", () => {
+test("data Services have no selector, so healthy pods stay in them after an API server outage", () => {
   expect(dataServices(place).map(({ spec }) => spec?.selector)).toEqual([undefined, undefined]);
 });
 
-test("as a user wants them: load balancers, ports, labels, and one for each instance", () => {
+test("applies custom load balancers, ports, labels and per-instance Services", () => {
   const balancer = {
     ...{ type: "LoadBalancer", port: 13306, nodePort: 30306, loadBalancerClass: "service.k8s.aws/nlb" },
     ...{ sourceRanges: ["10.0.0.0/8"], externalTrafficPolicy: "Local", ipFamilyPolicy: "SingleStack" },
@@ -36,14 +36,14 @@ test("as a user wants them: load balancers, ports, labels, and one for each inst
   expectGolden([primary, ...others], join(__dirname, "testdata", "asWanted.yaml"));
 });
 
-test("they are those of the table that certificates and admission go by", () => {
+test("the Services match the table that certificates and admission use", () => {
   const spec = { services: { instances: {} }, readReplicas: [{ name: "eu" }, { name: "us" }] };
   const made = services(place, spec).map(({ metadata }) => metadata.name);
   expect(made).toContain("shop-us-0");
   expect(reconciler.serves?.flatMap((line) => line.of("shop", spec)).map(({ name }) => name)).toEqual(made);
 });
 
-test("our own labels cannot be replaced", () => {
+test("user labels cannot override Porpoise's labels", () => {
   const labels = { "porpoise.dev/cluster": "other", team: "retail" };
   const [primary] = dataServices(place, { services: { primary: { labels } } });
   expect(primary?.metadata.labels).toMatchObject({ "porpoise.dev/cluster": "shop", team: "retail" });

@@ -1,7 +1,7 @@
 /**
- * The cluster's Services. The data Services have no selector: after an API outage Kubernetes takes healthy
- * pods out of selector Services for seconds (pepr.md, Services without a selector); the slices that the
- * agents write stay.
+ * Builds the cluster's Services. The data Services have no selector, because after an API server outage
+ * Kubernetes briefly removes healthy pods from Services that have one (pepr.md, Services without a selector).
+ * The EndpointSlices that the agents write are not affected.
  */
 import type { V1Service } from "@kubernetes/client-node";
 import { AGENT_PORT, HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
@@ -15,17 +15,17 @@ import { ownerOf, type Built } from "../../kube/objects";
 
 export type Service = Built<V1Service>;
 
-/** The name is that of the agents' slices: by it kube-proxy finds their endpoints. */
+/** The port name must match the one in the agents' slices, because kube-proxy pairs them by name. */
 const mysqlPort = { name: "mysql", port: MYSQL_PORT, targetPort: MYSQL_PORT, protocol: "TCP" };
 
-/** `<c>`: the name applications are given; it moves to the proxy when there is one. */
+/** `<cluster>` is the name that applications use. It points to the proxy if there is one. */
 export function frontService(place: ClusterPlace, leadsTo: "primary" | "proxy" = "primary"): Service {
   const nameOf = leadsTo === "proxy" ? names.proxy : names.primaryService;
   const target = `${nameOf(place.name)}.${place.namespace}.svc.${place.clusterDomain}`;
   return service(place, names.service(place.name), { type: "ExternalName", externalName: target });
 }
 
-/** `<c>-primary` and `<c>-replicas`: the leader's agent writes their EndpointSlices. */
+/** Builds `<cluster>-primary` and `<cluster>-replicas`, whose EndpointSlices the leader's agent writes. */
 export function dataServices(place: ClusterPlace, { services = {} }: MySQLClusterSpec = {}): Service[] {
   return [
     clientService(place, names.primaryService(place.name), services.primary),
@@ -34,8 +34,8 @@ export function dataServices(place: ClusterPlace, { services = {} }: MySQLCluste
 }
 
 /**
- * `<c>-instances`: a DNS name for each pod, from its first second: the agents find each other before they
- * serve.
+ * `<cluster>-instances` gives each pod a DNS name immediately, so that agents find each other before they are
+ * ready.
  */
 export function instancesService(place: ClusterPlace): Service {
   return service(place, names.instancesService(place.name), {
@@ -51,7 +51,7 @@ export function instancesService(place: ClusterPlace): Service {
   });
 }
 
-/** `<c>-<pool>`: reads from that pool alone; its slice is the leader's too. */
+/** `<cluster>-<pool>` routes reads to one pool. The leader's agent also writes its slice. */
 export function poolServices(place: ClusterPlace, { readReplicas = [] }: MySQLClusterSpec): Service[] {
   return readReplicas.map((pool) =>
     clientService(place, names.poolService(place.name, pool.name), pool.service),
@@ -59,8 +59,8 @@ export function poolServices(place: ClusterPlace, { readReplicas = [] }: MySQLCl
 }
 
 /**
- * `<c>-proxy`. Applications know the port of `<c>-primary`, which their Secrets name: it is there, too, where
- * the user gives the proxy another.
+ * `<cluster>-proxy` always exposes the port of `<cluster>-primary`, even if the proxy has its own, because
+ * the applications' Secrets name that port.
  */
 function proxyServices(place: ClusterPlace, spec: MySQLClusterSpec): Service[] {
   if (!hasProxy(spec)) return [];
@@ -83,7 +83,7 @@ function proxyServices(place: ClusterPlace, spec: MySQLClusterSpec): Service[] {
   return [{ ...made, spec: { ...made.spec, selector, ports } }];
 }
 
-/** `<c>-<n>`: one instance, whatever its role; Kubernetes leads there while its pod is ready. */
+/** `<cluster>-<n>` routes to one instance, whatever its role, while its pod is ready. */
 function namedServices(place: ClusterPlace, spec: MySQLClusterSpec): Service[] {
   return servedByName(place.name, spec).map(({ name }) => {
     const made = clientService(place, name, spec.services?.instances);
@@ -94,7 +94,6 @@ function namedServices(place: ClusterPlace, spec: MySQLClusterSpec): Service[] {
   });
 }
 
-/** All that this reconciler owns. */
 export function services(
   place: ClusterPlace,
   spec: MySQLClusterSpec,
@@ -110,11 +109,11 @@ export function services(
   ];
 }
 
-/** One that clients connect to, as the user wants it. */
+/** Builds a client-facing Service with the user's settings. */
 function clientService(place: ClusterPlace, name: string, fields: ServiceFields = {}): Service {
   const { type = "ClusterIP", nodePort, sourceRanges = [], annotations = {}, labels = {} } = fields;
   const { loadBalancerClass, externalTrafficPolicy, internalTrafficPolicy } = fields;
-  // Said in any case: Kubernetes leaves a second family where it was once asked for.
+  // Always set the policy: if it is omitted, Kubernetes keeps a second IP family that was requested earlier.
   const { ipFamilyPolicy = "SingleStack", ipFamilies } = fields;
   const port = { ...mysqlPort, port: portOf(fields), ...(nodePort !== undefined && { nodePort }) };
   const made = service(place, name, {

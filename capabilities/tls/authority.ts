@@ -1,4 +1,4 @@
-/** The cluster's own CA in `<c>-ca`: which certificates are trusted, and its change (rotation.ts). */
+/** Manages the cluster's CA in `<cluster>-ca`: its trust bundle and the steps of a rotation (rotation.ts). */
 import { inForceDigest } from "../../api/plan/inForce";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { AUTHORITY, names } from "../../api/kinds/names";
@@ -18,21 +18,21 @@ import { rotationStep, type Rotation, type RotationStep } from "./rotation";
 const NEVER = { ca: 0, certificates: 0 };
 const NEXT = { certificate: "next.crt", key: "next.key" } as const;
 
-/** Of a cluster's own CA all that are trusted while it changes; else the one there is, letter by letter. */
+/** Returns all trusted CAs during a rotation, and otherwise the CA certificate byte for byte. */
 export function trustedIn(secret: Secret): string {
   const all = valueOf(secret, "ca.crt");
   return certificatesIn(all).length > 1 ? all : valueOf(secret, "tls.crt");
 }
 
-/** When somebody last asked for new ones, ms since 1970. */
+/** Returns when a rotation was last requested, in Unix milliseconds, or 0 if it never was. */
 export const askedMs = (ca: Secret | undefined, key: "rotate" | "rotateCertificates"): number =>
   Date.parse(ca?.metadata.annotations?.[ANNOTATION[key]] ?? "") || 0;
 
-/** Made by us, whoever asked for it: they are valid from a little before. */
+/** Returns when Porpoise issued a certificate, allowing for its backdated validity. */
 export const madeMs = ({ notBefore }: { readonly notBefore: Date }): number =>
   notBefore.getTime() + MEMBERS_BACKDATE_MS;
 
-/** Takes the next step. @returns how far it is, for who asked for it */
+/** Takes the next rotation step and returns the progress for the operation that requested it. */
 export async function reconcileRotation(context: Context): Promise<Partial<Observed>> {
   const { secrets, name, now, kube } = context;
   const ca = secrets.get(names.caSecret(name));
@@ -59,7 +59,7 @@ export async function reconcileRotation(context: Context): Promise<Partial<Obser
   return { rotation: { isOurs: true, made, asked, ...(waitsFor !== undefined && { waitsFor }) } };
 }
 
-/** The oldest of those that our CA signs. */
+/** Returns the issue time of the oldest certificate that the cluster's CA signs. */
 async function leavesMadeMs({ secrets, name }: Context, ca: string): Promise<number> {
   const tls = secrets.get(names.tlsSecret(name));
   const ours = [secrets.get(names.agentSecret(name)), ...(isOthers(tls) ? [] : [tls])];
@@ -79,7 +79,7 @@ async function valuesAfter(
   });
   if (step.do === "announce") {
     const { notBefore, notAfter } = validFor(AUTHORITY_DAYS, now, MEMBERS_BACKDATE_MS);
-    // A name of its own: some clients look for a signer by that alone.
+    // The new CA needs a distinct name, because some clients look up an issuer by name alone.
     const commonName = `${`${AUTHORITY}${namespace}/${name}`.slice(0, 46)} ${rfc3339(now).slice(0, 16)}Z`;
     const next = await makeAuthority(commonName, notBefore, notAfter);
     const values = pair({ certificate, key }, [certificate, next.certificate]);
@@ -90,7 +90,9 @@ async function valuesAfter(
   return step.do === "forget" ? pair({ certificate, key }, [certificate]) : undefined;
 }
 
-/** Whoever has not taken up yet what the Secrets hold, or Secrets that do not hold it yet. */
+/**
+ * Describes the Secrets or instances that do not have the current certificates yet, to follow "Waiting for".
+ */
 function behindIn({ secrets, name, observed }: Context, ca: Secret): string | undefined {
   const [tls, agent] = [secrets.get(names.tlsSecret(name)), secrets.get(names.agentSecret(name))];
   const trusted = certificatesIn(trustedIn(ca));

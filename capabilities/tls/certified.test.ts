@@ -1,6 +1,6 @@
 /**
- * The company's certificate on MySQL's port: when it is shown, what clients are told, and what keeps the one
- * before in force.
+ * Tests when an external certificate is served, which CAs clients receive, and when the previous certificate
+ * stays in use.
  */
 import { beforeEach, expect, test } from "vitest";
 import { ADMIN_PORT } from "../../api/wire/agent";
@@ -14,7 +14,7 @@ import { certificatesIn } from "./given";
 import type { IssuedCertificate } from "./issued";
 
 const DAY_MS = 86_400_000;
-/** Certificates that were asked for by an earlier release have this name alone. */
+/** Certificates requested for an earlier release have only this name. */
 const HOST = "shop-primary.retail.svc.cluster.local";
 const FRONT = "shop.retail.svc.cluster.local";
 const spec: MySQLClusterSpec = { tls: { secretName: "corp" } };
@@ -24,7 +24,6 @@ let company: KeyPair;
 const secret = (name: string): Secret => w.kube.find<Secret>(`Secret retail/${name}`)!;
 const value = (name: string, key: string): string => valueOf(secret(name), key);
 const shown = (): string => value("shop-tls", "tls.crt").trim();
-/** Authorities that applications are told of. */
 const told = (): readonly string[] => certificatesIn(value("shop-app", "ca.crt"));
 const [own, theirs] = [() => value("shop-ca", "ca.crt").trim(), () => company.certificate.trim()];
 
@@ -55,7 +54,7 @@ async function give(
   return leaf.certificate.trim();
 }
 
-/** Every member was restarted, and says where it lets others in. */
+/** Simulates members that have restarted and report the admin port. */
 function restarted(names: readonly string[] = VOTERS): void {
   for (const name of names) {
     const member = w.agents.members.get(name)!;
@@ -64,7 +63,7 @@ function restarted(names: readonly string[] = VOTERS): void {
   }
 }
 
-/** Pods are restarted meanwhile. */
+/** Reconciles repeatedly while the simulated Kubernetes restarts pods. */
 const runs = async (count = 8): Promise<void> => {
   for (let i = 0; i < count; i += 1) {
     w.kubernetes();
@@ -82,7 +81,7 @@ beforeEach(async () => {
   await w.ready();
 });
 
-test("it is shown when every member has an entrance of its own, and clients know its CA; then the former CA goes", async () => {
+test("serves an external certificate once all members use the admin port and clients have its CA", async () => {
   const leaf = await give(company);
   const before = shown();
   w.change(spec);
@@ -102,11 +101,10 @@ test("it is shown when every member has an entrance of its own, and clients know
   expect(told()).toEqual([theirs(), own()]);
   expect(w.condition("TLSValid").status).toBe("True");
   expect(w.cluster().status?.tls?.issuer).toBe("CN=Example Corp");
-  // Members go on to know each other by the cluster's own CA alone.
+  // Members still trust only the cluster's own CA.
   expect(value("shop-agent", "ca.crt").trim()).toBe(own());
 });
 
-/** A cluster that shows it. */
 async function showing(): Promise<string> {
   const leaf = await give(company);
   w.change(spec);
@@ -118,7 +116,7 @@ async function showing(): Promise<string> {
   return leaf;
 }
 
-test("one that is wrong is not taken: the one before stays, and the condition says what to do", async () => {
+test("keeps the previous certificate and reports a remedy when the new one is invalid", async () => {
   const leaf = await showing();
   await give(company, ["db.example.com"]);
   await runs();
@@ -135,7 +133,7 @@ test("one that is wrong is not taken: the one before stays, and the condition sa
   expect(shown()).toBe(leaf);
 });
 
-test("its renewal is shown at once; one by another CA when clients know that too", async () => {
+test("serves a renewal immediately, but a certificate from a new CA only after clients have that CA", async () => {
   const first = await showing();
   w.nowMs += DAY_MS;
   const renewed = await give(company);
@@ -161,7 +159,7 @@ test("its renewal is shown at once; one by another CA when clients know that too
   expect(certificatesIn(value("shop-tls", "ca.crt"))).toEqual([own(), next.certificate.trim()]);
 });
 
-test("without the field the cluster shows its own again, and clients know both CAs for a while", async () => {
+test("returns to the cluster's own certificate when secretName is removed, and keeps both CAs for a day", async () => {
   await showing();
   w.change({});
   await runs();
@@ -172,7 +170,7 @@ test("without the field the cluster shows its own again, and clients know both C
   expect(told()).toEqual([own()]);
 });
 
-test("an issuer of cert-manager: the Certificate asks for the names, its Secret is taken, its refusal is told", async () => {
+test("requests a certificate from cert-manager, reports its errors and serves the result", async () => {
   const sans = ["db.example.com", "10.1.2.3"];
   w.change({ tls: { issuer: { name: "company", kind: "ClusterIssuer" }, sans } });
   await runs();
@@ -213,13 +211,13 @@ test("an issuer of cert-manager: the Certificate asks for the names, its Secret 
   w.nowMs += TOLD_MS;
   await runs();
   expect(shown()).toBe(leaf);
-  // cert-manager would renew it for ever.
+  // The Certificate must be deleted, or cert-manager would renew it indefinitely.
   w.change({});
   await runs(1);
   expect(w.kube.find("Certificate retail/shop-issued")).toBeUndefined();
 });
 
-test("an issuer that does not exist is told in cert-manager's words, and after a while as a failure", async () => {
+test("reports cert-manager's message for a missing issuer, and fails after five minutes", async () => {
   const words = 'Referenced "Issuer" not found';
   const object = (kind: string, name: string, status: IssuedCertificate["status"]): IssuedCertificate => ({
     ...{ apiVersion: "cert-manager.io/v1", kind, metadata: { name, namespace: "retail" } },
@@ -248,7 +246,7 @@ test("an issuer that does not exist is told in cert-manager's words, and after a
   });
 });
 
-test("one that is not good for the host in the application's Secret is shown, and that is told", async () => {
+test("serves a certificate that does not cover the application host, and warns about it", async () => {
   const leaf = await give(company, ["db.example.com"]);
   w.change({ tls: { secretName: "corp", sans: ["db.example.com"] } });
   await runs();
@@ -262,7 +260,7 @@ test("one that is not good for the host in the application's Secret is shown, an
   await give(company, ["db.example.com", HOST]);
   await runs();
   expect(w.condition("TLSValid").message).not.toContain("not good for");
-  // Applications are given the name that it is good for.
+  // Applications get the host name that the certificate covers.
   w.nowMs += TOLD_MS;
   await runs();
   expect(value("shop-app", "host")).toBe(HOST);

@@ -1,7 +1,7 @@
 /**
- * The certificate of spec.tls.secretName, or of spec.tls.issuer, on MySQL's port. `<c>-tls` has a copy of it:
- * a Secret that is wrong or gone changes nothing. It is shown once all members reach each other by an
- * entrance of their own (api/wire/agent.ts, ADMIN_PORT).
+ * Rolls out the external certificate from `spec.tls.secretName` or `spec.tls.issuer` to the MySQL port. It is
+ * copied to `<cluster>-tls`, so an invalid or deleted source Secret changes nothing. It is served only once
+ * all members connect to each other on the admin port (api/wire/agent.ts, ADMIN_PORT).
  */
 import { X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
@@ -21,12 +21,12 @@ import { KEPT_MS, nextStep, type Shown, type Step } from "./changeover";
 import { bundleOf, certificatesIn, judge, type Given } from "./given";
 import { askIssuer, withdraw } from "./issued";
 
-/** Brings the certificate nearer by one step. @returns what is wrong with it, or what it waits for */
+/** Takes one rollout step and returns any problem with the certificate, or what it is waiting for. */
 export async function reconcileCertified(context: Context): Promise<Partial<Observed>> {
   const { cluster, secrets, name, observed, now } = context;
   if (!cluster.spec.tls.issuer) await withdraw(context);
   const [stored, own] = [secrets.get(names.tlsSecret(name)), secrets.get(names.caSecret(name))];
-  // Made, or made anew, in this run: the next one knows it.
+  // A Secret that was created or renewed in this reconcile becomes visible in the next one.
   if (!stored || !own || (observed.tls?.renewed ?? []).length > 0) return {};
   const authorities = certificatesIn(valueOf(own, "ca.crt"));
   const shown = shownIn(stored, authorities, now);
@@ -40,7 +40,7 @@ export async function reconcileCertified(context: Context): Promise<Partial<Obse
   return { certified: told ?? { ...found, ...(!isGoodFor && { lacks: host }) } };
 }
 
-/** The one in the application's Secret once this certificate is shown. */
+/** Returns the host that the app Secret will name once this certificate is served. */
 const hostOf = ({ name, namespace, settings }: Context, certificate: string): string =>
   certifiedHost(hostsOf(name, namespace, settings), certificate);
 
@@ -48,11 +48,11 @@ interface CertificateFacts {
   readonly stored: Secret;
   readonly given: Given;
   readonly shown: Shown;
-  /** The cluster's own. */
+  /** The cluster's own CA certificates. */
   readonly authorities: readonly string[];
 }
 
-/** Takes the next step to a certificate that is good. @returns what the one after it waits for */
+/** Takes the next step towards serving a valid certificate, and returns what the following step waits for. */
 async function approach(
   context: Context,
   { stored, given, shown, authorities }: CertificateFacts,
@@ -101,7 +101,7 @@ async function findGiven(context: Context): Promise<Given | NonNullable<Observed
   );
 }
 
-/** Who would not be followed, or could follow nobody, if port 3306 showed a certificate of others. */
+/** Names the members whose replication would break if port 3306 served an external certificate. */
 function withoutEntrance(instances: readonly ObservedInstance[] = []): string | undefined {
   const members = instances.filter(({ wanted, kind }) => wanted && kind !== "witness");
   if (members.length === 0) return "the first instance";
@@ -113,7 +113,6 @@ function withoutEntrance(instances: readonly ObservedInstance[] = []): string | 
   return who === "" ? undefined : `${who} to have an entrance for other members, which comes with a restart`;
 }
 
-/** What the next step waits for. */
 function waitOf(step: Step): string | undefined {
   if (step.do === "tell") return "clients, who are told of its CA first";
   return step.do === "wait"
@@ -125,7 +124,7 @@ interface Copied extends Omit<CertificateFacts, "shown"> {
   readonly step: Extract<Step, { readonly clients: readonly string[] }>;
 }
 
-/** `<c>-tls` after the step. */
+/** Builds `<cluster>-tls` as it should be after the step. */
 function copyOf(context: Context, { stored, given, step, authorities }: Copied): Secret {
   const { now, initialised, cluster } = context;
   const isNew = step.do === "show" || isOthers(stored);
@@ -141,14 +140,16 @@ function copyOf(context: Context, { stored, given, step, authorities }: Copied):
     ? stored.metadata.annotations?.[ANNOTATION.certificateEnds]
     : rfc3339(given.notAfter);
   return secretObject(context, stored.metadata.name, values, {
-    // Whoever reads the CA before there is a primary is told of all from the beginning.
+    // Before the first primary exists, clients get all CAs from the start and need no waiting period.
     [ANNOTATION.changed]: rfc3339(initialised ? now : new Date(0)),
     ...(isNew && { [ANNOTATION.certificate]: cluster.spec.tls.secretName ?? names.issued(context.name) }),
     ...(isNew && ends !== undefined && { [ANNOTATION.certificateEnds]: ends }),
   });
 }
 
-/** The cluster shows its own certificate again: what the former one was checked by goes in the end. */
+/**
+ * Removes the external CA from the clients' bundle a day after the cluster returns to its own certificate.
+ */
 async function forget(context: Context, stored: Secret, { changedMs }: Shown): Promise<Partial<Observed>> {
   const isDue = valueOf(stored, CLIENTS_KEY) !== "" && context.now.getTime() >= changedMs + KEPT_MS;
   if (!isDue) return {};

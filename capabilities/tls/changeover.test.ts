@@ -4,7 +4,7 @@ import { nextStep, TOLD_MS, type Shown } from "./changeover";
 const DAY_MS = 86_400_000;
 const old: Shown = { certificate: "1", clients: ["A"], changedMs: 0, isGood: true };
 
-test("a change of CA: clients are told of both, then the certificate follows, then the old CA goes", () => {
+test("a CA change publishes both CAs, then switches the certificate, then removes the old CA", () => {
   const next = { certificate: "2", clients: ["B"] };
   expect(nextStep(old, next, 9e9)).toEqual({ do: "tell", clients: ["A", "B"] });
   const told = { ...old, clients: ["A", "B"], changedMs: 1_000 };
@@ -16,14 +16,14 @@ test("a change of CA: clients are told of both, then the certificate follows, th
   expect(nextStep({ ...shown, clients: ["B"] }, next, 9e9)).toEqual({ do: "nothing" });
 });
 
-test("a renewal by the same CA is shown at once", () => {
+test("a renewal by the same CA is served immediately", () => {
   expect(nextStep(old, { certificate: "2", clients: ["A"] }, 9e9)).toEqual({
     do: "show",
     clients: ["A"],
   });
 });
 
-test("a certificate that has ended is replaced at once: no client accepts it anyway", () => {
+test("an expired certificate is replaced immediately, even by one from a new CA", () => {
   const ended = { ...old, isGood: false };
   expect(nextStep(ended, { certificate: "2", clients: ["B"] }, 1)).toEqual({
     do: "show",

@@ -1,26 +1,23 @@
 /**
- * From one certificate to the next without a client that notices: first clients are told by what the next one
- * is checked, then it is shown, and much later what the former one was checked by is forgotten. Pure.
+ * Plans a certificate change that clients do not notice: publish the new CA, then serve the new certificate,
+ * and remove the old CA much later.
  */
 
 /**
- * Until clients have read what they are told: kubelets bring a changed Secret within two minutes,
- * applications read it now and then.
+ * The time allowed for clients to pick up a new CA. Kubelets deliver a changed Secret within two minutes, and
+ * applications reread it periodically.
  */
 export const TOLD_MS = 300_000;
-/**
- * How long a former authority stays known: for clients that have not read of the next one, and for
- * certificates that it signed.
- */
+/** How long the previous CA stays trusted, for slow clients and for certificates that it signed. */
 export const KEPT_MS = 86_400_000;
 
 export interface Shown {
   readonly certificate: string;
-  /** Authorities that clients are told of, PEM. */
+  /** The PEM CA certificates published to clients. */
   readonly clients: readonly string[];
-  /** When either of them last changed, ms since 1970. */
+  /** When the certificate or the published CAs last changed, in Unix milliseconds. */
   readonly changedMs: number;
-  /** Clients accept it. */
+  /** False if the certificate has expired. */
   readonly isGood: boolean;
 }
 
@@ -32,7 +29,10 @@ export interface Next {
 export type Step =
   | { readonly do: "nothing" }
   | { readonly do: "wait"; readonly untilMs: number }
-  /** Clients are told of these, the one that counts now first. */
+  /**
+   * "tell" publishes the new CA, "show" serves the new certificate and "forget" removes the old CA. `clients`
+   * lists the CAs to publish, the active one first.
+   */
   | { readonly do: "tell" | "show" | "forget"; readonly clients: readonly string[] };
 
 export function nextStep(shown: Shown, next: Next, nowMs: number): Step {

@@ -1,4 +1,3 @@
-/** What is said of a certificate that somebody else signed, before a client meets it. */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -38,17 +37,17 @@ const judged = (data: Partial<GivenData>, publicAuthorities: readonly string[] =
     { names, now, publicAuthorities },
   );
 
-test("a pair with its CA is taken: clients need the CA alone", () => {
+test("accepts a key pair with its CA, and publishes only the CA to clients", () => {
   expect(judged({})).toMatchObject({ clients: certificatesIn(root.certificate), notAfter: at(90) });
 });
 
-test("of a public authority ca.crt is empty: clients get the one that everybody knows", async () => {
+test("publishes the public root CA when ca.crt is empty", async () => {
   const other = await makeAuthority("Other", at(-10), at(3_650));
   const found = judged({ authority: "" }, [other.certificate, root.certificate]);
   expect(found).toMatchObject({ clients: certificatesIn(root.certificate) });
 });
 
-test("each fault is told with what to do", async () => {
+test("reports each certificate problem with a remedy", async () => {
   const other = await makeAuthority("Other", at(-10), at(3_650));
   const rows: [Partial<GivenData>, string][] = [
     [{ certificate: "" }, "tls.crt has no certificate. Write"],
@@ -68,12 +67,14 @@ test("each fault is told with what to do", async () => {
     expect(judged(data)).toEqual({ problem: expect.stringContaining(`Secret corp: ${text}`) as string });
 });
 
-/** By openssl: our own CAs sign leaves alone, and themselves. */
+/**
+ * These tests need openssl, because Porpoise's own code creates only root CAs and the leaves that they sign.
+ */
 const openssl = (...args: string[]) => execFileSync("openssl", args, { cwd: directory, stdio: "pipe" });
 const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
 const text = (file: string): string => readFileSync(join(directory, file), "utf8");
 
-test("one that signed itself, as cert-manager's SelfSigned issuers give it, is its own root", () => {
+test("treats a self-signed certificate from cert-manager as its own root", () => {
   const extensions = ["subjectAltName=DNS:db.example.com", "keyUsage=critical,digitalSignature"];
   const added = [...extensions, "basicConstraints=critical,CA:FALSE"].flatMap((one) => ["-addext", one]);
   const files = ["-keyout", "self.key", "-out", "self.crt", "-days", "9", "-subj", "/CN=db"];
@@ -84,7 +85,7 @@ test("one that signed itself, as cert-manager's SelfSigned issuers give it, is i
   expect(found).toMatchObject({ clients: certificatesIn(authority), chain: certificatesIn(authority) });
 });
 
-test("what stands between the certificate and its root: mysqld needs it, clients do not", () => {
+test("gives intermediate certificates to mysqld but not to clients", () => {
   openssl("req", "-x509", ...key, "-keyout", "r.key", "-out", "r.crt", "-days", "9", "-subj", "/CN=Root");
   writeFileSync(join(directory, "ca"), "basicConstraints=critical,CA:TRUE\n");
   writeFileSync(join(directory, "san"), "subjectAltName=DNS:db.example.com\n");

@@ -1,55 +1,53 @@
 /**
- * A certificate that somebody else signed, as a Secret brings it: whether clients of MySQL could check it,
- * and by what. It is taken whole or not at all: what is wrong is told with its remedy, and the former
- * certificate stays in force. Pure.
+ * Validates an externally signed certificate from a Secret and works out which CAs verify it. Any problem
+ * rejects the whole Secret with a remedy, and the previous certificate stays in use.
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from "node:crypto";
 import { isIP } from "node:net";
 
 export interface GivenData {
-  /** For people: "Secret corp". */
+  /** The source, for messages, such as "Secret corp". */
   readonly from: string;
-  /** tls.crt: the certificate, and who signed it up to the root or below it. */
+  /** The contents of tls.crt: the certificate, followed by all or part of its chain. */
   readonly certificate: string;
   readonly key: string;
-  /** ca.crt; "" with a public authority. */
+  /** The contents of ca.crt, or "" for a public CA. */
   readonly authority: string;
-  /** Where a person adds what ca.crt lacks; default: there. */
+  /** Where the user should add a missing CA certificate. Defaults to "ca.crt". */
   readonly addTo?: string;
 }
 
 export interface Expected {
-  /** Names and addresses that clients use. */
+  /** The host names and IP addresses that clients use. */
   readonly names: readonly string[];
   readonly now: Date;
-  /** PEM of the authorities that everybody knows. */
+  /** The PEM certificates of the publicly trusted CAs. */
   readonly publicAuthorities: readonly string[];
 }
 
 export interface Given {
   readonly certificate: string;
   readonly key: string;
-  /** What clients need to check it, PEM, its own root first. */
+  /** The PEM CA certificates that clients need, with the certificate's own root first. */
   readonly clients: readonly string[];
-  /** What mysqld needs: it refuses a certificate that it cannot trace to a root by this alone. */
+  /** The CA certificates that mysqld needs. It rejects a certificate that these do not link to a root. */
   readonly chain: readonly string[];
   readonly notAfter: Date;
 }
 
 export interface Wrong {
-  /** A sentence or two: what it is, and what to do. */
+  /** The problem and its remedy, in complete sentences. */
   readonly problem: string;
 }
 
 const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 
-/** Certificates in a file, one text each. */
 export const certificatesIn = (pem: string): readonly string[] =>
   (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((one) =>
     one.replaceAll("\r", ""),
   );
 
-/** One file of them, each once. */
+/** Joins certificates into one PEM file without duplicates. */
 export const bundleOf = (certificates: readonly string[]): string =>
   `${[...new Set(certificates)].join("\n")}\n`;
 
@@ -113,7 +111,7 @@ function wrongKey(pem: string, leaf: X509Certificate): Reason | undefined {
     : ["tls.key is not the key of the certificate in tls.crt", "Write the pair that belongs together."];
 }
 
-/** Whether clients take it for this server's. */
+/** Checks that clients would accept the certificate for this server. */
 function wrongUse(leaf: X509Certificate, { names }: Expected): Reason | undefined {
   const { keyUsage } = leaf as { readonly keyUsage?: readonly string[] };
   if (keyUsage !== undefined && !keyUsage.includes(SERVER_AUTH))
@@ -136,7 +134,7 @@ function wrongDate(certificate: X509Certificate, now: Date): Reason | undefined 
   return now < end ? undefined : [`${nameOf(certificate)} ended ${end.toISOString()}`, "Renew it."];
 }
 
-/** Who signed it, up to a root; `unknown`: whose signer is not to be found. */
+/** Follows the issuers up to a root. `unknown` is the certificate whose issuer could not be found. */
 function pathFrom(
   leaf: X509Certificate,
   others: readonly X509Certificate[],
@@ -157,8 +155,8 @@ const isSignedBy = (one: X509Certificate, signer: X509Certificate): boolean =>
   one.checkIssued(signer) && one.verify(signer.publicKey);
 
 /**
- * Not by `checkIssued`: that wants the right to sign others, which a self-signed server's certificate need
- * not have.
+ * Avoids `checkIssued`, which requires a signing key usage that a self-signed server certificate may not
+ * have.
  */
 const isSelfSigned = (one: X509Certificate): boolean =>
   one.subject === one.issuer && one.verify(one.publicKey);

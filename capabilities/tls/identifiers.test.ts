@@ -1,7 +1,7 @@
 /**
- * Strict clients ask for key identifiers (RFC 5280, 4.2.1). What a former release made gets them while the
- * cluster runs, and whoever has the former CA's file stays connected. With openssl, Python and a real mysqld:
- * test/process/long/strict.test.ts.
+ * Strict clients require key identifiers (RFC 5280, 4.2.1). Certificates from earlier releases gain them
+ * while the cluster runs, and clients with the old CA file can still connect. For a test with openssl, Python
+ * and a real mysqld, see test/process/long/strict.test.ts.
  */
 import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
@@ -42,7 +42,7 @@ async function store(name: string, pair: KeyPair, authority: string): Promise<vo
   await w.kube.patch(ref, { data: Object.fromEntries(data) as object });
 }
 
-/** A cluster that serves, with the certificates of a former release. */
+/** Starts a ready cluster with the certificates of an earlier release. */
 beforeEach(async () => {
   w = new PlayedCluster();
   await w.ready();
@@ -59,7 +59,7 @@ beforeEach(async () => {
   }
 });
 
-test("former certificates are made anew: the CA with its key, name and end, and each good beside the other's", async () => {
+test("reissues certificates without key identifiers, keeping the CA compatible with the old one", async () => {
   const former = Object.fromEntries(SECRETS.map((name) => [name, certificate(name)]));
   expect(Object.values(former).map(hasKeyIdentifiers)).toEqual([false, false, false]);
   const pods = w.kube.all("Pod").map(({ metadata }) => metadata.uid);
@@ -91,7 +91,7 @@ test("former certificates are made anew: the CA with its key, name and end, and 
   expect(valueOf(secret("shop-app"), "ca.crt")).toBe(certificate("shop-ca"));
 });
 
-test("a user's own CA and certificate are left alone, and are in nobody's way", async () => {
+test("leaves a user-supplied CA and certificate unchanged and reports no problem", async () => {
   const bare = { labels: { "porpoise.dev/cluster": null }, ownerReferences: null };
   for (const name of ["shop-ca", "shop-tls"]) {
     const { apiVersion, kind } = secret(name);
@@ -100,12 +100,12 @@ test("a user's own CA and certificate are left alone, and are in nobody's way", 
   const before = [certificate("shop-ca"), certificate("shop-tls")];
   await w.run();
   expect([certificate("shop-ca"), certificate("shop-tls")]).toEqual(before);
-  expect(hasKeyIdentifiers(certificate("shop-agent"))).toBe(true); // Ours, signed by it.
+  expect(hasKeyIdentifiers(certificate("shop-agent"))).toBe(true); // Managed by Porpoise, signed by the user's CA.
   expect(w.condition("Stalled").status).toBe("False");
   expect(w.condition("TLSValid").status).toBe("True");
 });
 
-test("a CA is made anew only where it is one of ours and its key is there", async () => {
+test("reissues a CA only if Porpoise created it and its key matches", async () => {
   const { notBefore, notAfter } = validity();
   const [foreign, other] = [
     await formerAuthority("Example Corp", notBefore, notAfter),
@@ -118,7 +118,7 @@ test("a CA is made anew only where it is one of ours and its key is there", asyn
   expect(await identifiedAuthority(ca)).toMatchObject({ key: ca.key });
 });
 
-test("the webhooks' former certificate is made anew, too", async () => {
+test("renews a webhook certificate without key identifiers", async () => {
   const now = new Date(w.nowMs);
   const request = { commonName: "x", dnsNames: [SERVICE_NAME], usages: [], ...validity() };
   const leaf = await formerLeaf(ca, request);
@@ -135,7 +135,7 @@ test("the webhooks' former certificate is made anew, too", async () => {
   expect(nextStep(facts(made.leaf.certificate, made.authority))).toEqual({ what: "nothing" });
 });
 
-test("a leaf names its signer's key as the signer does: a user's own CA may have any name for it", async () => {
+test("a leaf certificate uses its issuer's key identifier, even a custom one", async () => {
   const { notBefore, notAfter } = validity();
   const request = { commonName: "x", dnsNames: ["x"], usages: ["server"], notBefore, notAfter } as const;
   const own = await formerAuthority("Example Corp", notBefore, notAfter, "0102030405");

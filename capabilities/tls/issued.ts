@@ -1,6 +1,6 @@
 /**
- * The certificate that spec.tls.issuer signs: cert-manager's Certificate asks for it, and the Secret that
- * this fills is taken as one of a person's would be (certified.ts).
+ * Requests the certificate for `spec.tls.issuer` through a cert-manager Certificate. The resulting Secret is
+ * then treated like a user-supplied one (externalCertificate.ts).
  */
 import { ownNames, serverNames } from "./names";
 import { errorText } from "../../api/kinds/errorText";
@@ -14,11 +14,11 @@ import { ownerOf, refOf, type KubeObject } from "../../kube/objects";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 
-/** A Certificate of cert-manager's, or the CertificateRequest that it makes for each attempt. */
+/** A cert-manager Certificate, or the CertificateRequest that cert-manager creates for each attempt. */
 export interface IssuedCertificate extends KubeObject {
   readonly spec: object;
   readonly status?: {
-    /** Of the certificate in the Secret; the attempt under way is for the next. */
+    /** The revision of the certificate in the Secret. An attempt in progress has the next revision. */
     readonly revision?: number;
     readonly conditions?: readonly IssuerCondition[];
   };
@@ -31,12 +31,15 @@ interface IssuerCondition {
   readonly lastTransitionTime?: string;
 }
 
-/** What X.509 has room for. */
+/** The X.509 limit. */
 const COMMON_NAME_MAX = 64;
 /** An ACME issuer takes minutes for its challenges. */
 const PATIENCE_MS = 300_000;
 
-/** With names of one's own for these alone: public issuers sign none of a cluster's. Pure. */
+/**
+ * With `spec.tls.sans`, only those names are requested, because public issuers do not sign cluster-internal
+ * names.
+ */
 export function certificateOf({
   cluster,
   name,
@@ -65,7 +68,7 @@ export function certificateOf({
         kind: issuer?.kind ?? "Issuer",
         group: issuer?.group ?? "cert-manager.io",
       },
-      // Vault asks for one, and Java reads no self-signed certificate without.
+      // Vault requires a common name, and Java rejects a self-signed certificate without one.
       ...(commonName !== undefined && { commonName }),
       dnsNames: asked.dnsNames,
       ...(asked.ipAddresses.length > 0 && { ipAddresses: asked.ipAddresses }),
@@ -77,8 +80,8 @@ export function certificateOf({
 }
 
 /**
- * Asks for it. @returns why none comes, or what it waits for, in cert-manager's words; undefined = there is
- * nothing to tell
+ * Applies the Certificate. Returns its failure or progress with cert-manager's message, or undefined if no
+ * issuance is pending.
  */
 export async function askIssuer(context: Context): Promise<Observed["certified"] | undefined> {
   const wanted = certificateOf(context);
@@ -115,8 +118,8 @@ export async function askIssuer(context: Context): Promise<Observed["certified"]
 }
 
 /**
- * Takes back what the spec asks for no more: cert-manager would renew it for ever. Once for each change of
- * the spec, since a cluster at rest costs no request.
+ * Deletes a Certificate that the spec no longer needs, which cert-manager would otherwise keep renewing. This
+ * runs once per spec change, so that idle clusters cause no requests.
  */
 export async function withdraw(context: Context): Promise<void> {
   const { cluster, kube, applier, name } = context;
@@ -125,7 +128,7 @@ export async function withdraw(context: Context): Promise<void> {
   try {
     await deleteOwn(kube, refOf(unwanted), name);
   } catch (error) {
-    // Whoever uses no issuer may have left these rights out.
+    // An installation that uses no issuer may have omitted these permissions.
     if (!isRefusal(error)) throw error;
   }
   applier.forget(unwanted);
