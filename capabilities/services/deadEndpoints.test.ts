@@ -78,9 +78,13 @@ test("keeps the endpoint of a running pod, ready or not, without any API request
 });
 
 test.each<{ name: string; become: () => unknown; afterMs: number }>([
-  { name: "is gone", become: () => remove("Pod retail/shop-0-0"), afterMs: 3_000 },
-  { name: "has ended", become: () => pod("shop-0-0", { ip: "10.0.0.1", phase: "Failed" }), afterMs: 3_000 },
-  { name: "waits for a node", become: () => pod("shop-0-0", { node: "", phase: "Pending" }), afterMs: 3_000 },
+  { name: "is deleted", become: () => remove("Pod retail/shop-0-0"), afterMs: 3_000 },
+  {
+    name: "has terminated",
+    become: () => pod("shop-0-0", { ip: "10.0.0.1", phase: "Failed" }),
+    afterMs: 3_000,
+  },
+  { name: "is unscheduled", become: () => pod("shop-0-0", { node: "", phase: "Pending" }), afterMs: 3_000 },
   { name: "has another address", become: () => pod("shop-0-0", { ip: "10.0.0.7" }), afterMs: 10_000 },
 ])("removes the endpoint after $afterMs ms when its pod $name", async ({ become, afterMs }) => {
   become();
@@ -89,7 +93,7 @@ test.each<{ name: string; become: () => unknown; afterMs: number }>([
   await vi.advanceTimersByTimeAsync(1);
   expect(ips()).toEqual([]);
   expect(kube.find(SLICE)?.metadata.annotations).toEqual({ "porpoise.dev/term": "1" });
-  expect(logged).toEqual(["leads no more to pods that are gone"]);
+  expect(logged).toEqual(["removed stale endpoints from the Service"]);
 });
 
 test("a recreated pod without an address does not delay the removal", async () => {
@@ -162,7 +166,7 @@ test("retries after an API server error", async () => {
   remove("Pod retail/shop-0-0");
   const patch = vi.spyOn(kube, "patch").mockRejectedValueOnce(new Error("no answer"));
   await told(3_000);
-  expect(logged).toEqual(["endpoints of pods that are gone not removed"]);
+  expect(logged).toEqual(["failed to remove stale endpoints from the Service"]);
   await vi.advanceTimersByTimeAsync(5_000);
   expect(patch).toHaveBeenCalledTimes(2);
   expect(ips()).toEqual([]);

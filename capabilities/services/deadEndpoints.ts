@@ -105,13 +105,14 @@ export class DeadEndpoints {
     const { log } = this.ports;
     try {
       const gone = await this.remove(known, addresses);
-      if (gone.length > 0) log.info({ service: key, addresses: gone }, "leads no more to pods that are gone");
+      if (gone.length > 0)
+        log.info({ service: key, addresses: gone }, "removed stale endpoints from the Service");
     } catch (error) {
       // A conflict means that the leader has just written the slice, and the watch will report that.
       if (!(error instanceof KubeError && error.status === 409)) {
         log.warn(
           { service: key, addresses, error: errorText(error) },
-          "endpoints of pods that are gone not removed",
+          "failed to remove stale endpoints from the Service",
         );
         this.lookIn(`${namespace}/${labels?.[LABEL.cluster] ?? ""}`, AGAIN_MS);
       }

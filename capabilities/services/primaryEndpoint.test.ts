@@ -18,7 +18,7 @@ test("reports NotPublished with the agent's API error when the Service does not 
   w.serve(VOTERS, { unpublished: REFUSED });
   w.kube.objects.delete(SLICE);
   expect(await w.run()).toEqual({ requeueAfterMs: 2_000 });
-  const message = `shop-0 leads in term 1, and Service shop-primary does not lead to it: ${REFUSED}`;
+  const message = `shop-0 is the primary in term 1, but Service shop-primary does not route to it: ${REFUSED}`;
   expect(w.condition("Available")).toEqual({ status: "False", reason: "NotPublished", message });
   expect(w.condition("Ready")).toMatchObject({ status: "False", reason: "NotPublished" });
   w.serve(VOTERS);
@@ -28,8 +28,8 @@ test("reports NotPublished with the agent's API error when the Service does not 
 });
 
 test.each([
-  { name: "nobody", slice: { ...primarySlice(), endpoints: [] } },
-  { name: "nobody, as the API server writes it", slice: { ...primarySlice(), endpoints: null } },
+  { name: "no endpoints", slice: { ...primarySlice(), endpoints: [] } },
+  { name: "null endpoints", slice: { ...primarySlice(), endpoints: null } },
   { name: "another member", slice: primarySlice("10.0.0.2", "shop-1-0") },
 ])(
   "refers to the pod's log when the slice has $name and an older agent reports no cause",
@@ -37,7 +37,7 @@ test.each([
     w.kube.put(slice);
     await w.run();
     expect(w.condition("Available")).toMatchObject({ status: "False", reason: "NotPublished" });
-    expect(w.condition("Available").message).toMatch(/see: kubectl logs shop-0-0$/);
+    expect(w.condition("Available").message).toMatch(/for the cause, run kubectl logs shop-0-0$/);
   },
 );
 

@@ -14,5 +14,5 @@ export async function reconcileEndpoints(context: Context): Promise<Partial<Obse
   const pod = names.pod(writer.name);
   // staleEndpointRemover.ts checks that the address is still the pod's.
   if (slice?.endpoints?.some((endpoint) => podOf(endpoint) === pod)) return {};
-  return { unpublished: writer.unpublished ?? `see: kubectl logs ${pod}` };
+  return { unpublished: writer.unpublished ?? `for the cause, run kubectl logs ${pod}` };
 }

@@ -17,13 +17,13 @@ export const servicesReconciler: Reconciler = {
       apiVersion: "v1",
       kinds: ["Service"],
       verbs: KEEP,
-      why: "creates those of a cluster; deletes the ones of a removed pool",
+      why: "creates each cluster's Services and deletes those of a removed pool",
     },
     {
       apiVersion: "discovery.k8s.io/v1",
       kinds: ["EndpointSlice"],
       verbs: ["get", "list", "watch", "patch", "delete"],
-      why: "removes the addresses of pods that are gone, and the slices of a removed pool",
+      why: "removes the addresses of deleted pods, and the slices of a removed pool",
     },
   ],
   serves: [
@@ -69,6 +69,6 @@ function unpublished({ cluster, observed, members: { writer } }: Facts): readonl
   const before = conditionIn(cluster.status, "Available");
   const reason = before?.reason === "Stopped" ? "Stopped" : "NotPublished";
   const service = names.primaryService(cluster.metadata.name);
-  const text = `${writer.name} leads ${inTerm(writer)}, and Service ${service} does not lead to it: ${why}`;
+  const text = `${writer.name} is the primary in term ${writer.term}, but Service ${service} does not route to it: ${why}`;
   return [bad("Available", reason, text)];
 }

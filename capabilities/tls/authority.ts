@@ -53,7 +53,12 @@ export async function reconcileRotation(context: Context): Promise<Partial<Obser
   const values = await valuesAfter(context, ca, step);
   if (values)
     await kube.apply(secretObject(context, ca.metadata.name, values, { [ANNOTATION.changed]: rfc3339(now) }));
-  const waitsFor = step.do === "wait" ? step.waitsFor : values ? "all instances to take it up" : behind;
+  const waitsFor =
+    step.do === "wait"
+      ? step.waitsFor
+      : values
+        ? "all instances to load the updated CA certificates"
+        : behind;
   const made = { ca: madeMs(facts), certificates: await leavesMadeMs(context, pem) };
   const asked = { ca: askedMs(ca, "rotate"), certificates: askedMs(ca, "rotateCertificates") };
   return { rotation: { isOurs: true, made, asked, ...(waitsFor !== undefined && { waitsFor }) } };
@@ -100,7 +105,8 @@ function behindIn({ secrets, name, observed }: Context, ca: Secret): string | un
     const known = certificatesIn(valueOf(secret, "ca.crt"));
     return trusted.every((one) => known.includes(one));
   };
-  if (!knows(tls) || !knows(agent) || (observed.tls?.renewed ?? []).length > 0) return "new certificates";
+  if (!knows(tls) || !knows(agent) || (observed.tls?.renewed ?? []).length > 0)
+    return "new certificates to be issued";
   const digest = (secret: Secret | undefined): string =>
     inForceDigest(valueOf(secret, "tls.crt"), valueOf(secret, "ca.crt"));
   const [mysqld, between] = [digest(tls), digest(agent)];
@@ -113,6 +119,6 @@ function behindIn({ secrets, name, observed }: Context, ca: Secret): string | un
     return own !== between || shown !== mysqld || entrance !== between;
   };
   const late = (observed.instances ?? []).filter((one) => one.wanted && isBehind(one)).map((one) => one.name);
-  if (observed.instances === undefined) return "an answer of the instances";
-  return late.length === 0 ? undefined : `${late.join(", ")} to take up the certificates in the Secrets`;
+  if (observed.instances === undefined) return "the instances to report their certificates";
+  return late.length === 0 ? undefined : `${late.join(", ")} to load the updated certificates`;
 }

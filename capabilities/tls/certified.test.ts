@@ -89,7 +89,7 @@ test("serves an external certificate once all members use the admin port and cli
   expect(told()).toEqual([own(), theirs()]);
   expect(w.condition("TLSValid")).toMatchObject({
     status: "True",
-    message: expect.stringContaining("shop-0, shop-1, shop-2 to have an entrance") as string,
+    message: expect.stringContaining("shop-0, shop-1, shop-2 to restart and use the admin port") as string,
   });
   restarted(["shop-1", "shop-2"]);
   w.nowMs += TOLD_MS;
@@ -123,7 +123,7 @@ test("keeps the previous certificate and reports a remedy when the new one is in
   const { status, reason, message } = w.condition("TLSValid");
   expect([status, reason]).toEqual(["False", "SecretInvalid"]);
   expect(message).toContain(
-    `Secret corp: the certificate is not good for ${FRONT}. Ask for one with that name`,
+    `Secret corp: the certificate is not valid for ${FRONT}. Request a certificate that includes`,
   );
   expect(shown()).toBe(leaf);
   expect(w.condition("Ready").status).toBe("True");
@@ -186,14 +186,14 @@ test("requests a certificate from cert-manager, reports its errors and serves th
     privateKey: { algorithm: "ECDSA", size: 256, rotationPolicy: "Always" },
     usages: ["digital signature", "server auth"],
   });
-  expect(w.condition("TLSValid").message).toContain("waits for cert-manager to fill Secret shop-issued");
+  expect(w.condition("TLSValid").message).toContain("waiting for cert-manager to create Secret shop-issued");
   const conditions = [{ type: "Issuing", status: "False", message: "no such\naccount" }];
   w.kube.put({ ...asked(), status: { conditions } });
   await runs(1);
   expect(w.condition("TLSValid")).toMatchObject({
     reason: "IssuerFailed",
     message: expect.stringContaining(
-      "cert-manager's ClusterIssuer company gives no certificate: no such account. When",
+      "cert-manager's ClusterIssuer company failed to issue a certificate: no such account. After",
     ) as string,
   });
   w.kube.put({ ...asked(), status: {} });
@@ -234,14 +234,16 @@ test("reports cert-manager's message for a missing issuer, and fails after five 
   await runs();
   expect(w.condition("TLSValid")).toMatchObject({
     status: "True",
-    message: expect.stringContaining(`waits for cert-manager's Issuer company: ${words}.`) as string,
+    message: expect.stringContaining(
+      `waiting for cert-manager's Issuer company to issue the certificate: ${words}.`,
+    ) as string,
   });
   w.nowMs += 301_000;
   await runs();
   expect(w.condition("TLSValid")).toMatchObject({
     ...{ status: "False", reason: "IssuerFailed" },
     message: expect.stringContaining(
-      `cert-manager's Issuer company gives no certificate: ${words}.`,
+      `cert-manager's Issuer company has not issued a certificate: ${words}.`,
     ) as string,
   });
 });
@@ -256,10 +258,10 @@ test("serves a certificate that does not cover the application host, and warns a
   expect(shown()).toBe(leaf);
   const { status, message } = w.condition("TLSValid");
   expect(status).toBe("True");
-  expect(message).toContain(`It is not good for ${FRONT}, the host in Secret shop-app`);
+  expect(message).toContain(`The certificate is not valid for ${FRONT}, the host in Secret shop-app`);
   await give(company, ["db.example.com", HOST]);
   await runs();
-  expect(w.condition("TLSValid").message).not.toContain("not good for");
+  expect(w.condition("TLSValid").message).not.toContain("not valid for");
   // Applications get the host name that the certificate covers.
   w.nowMs += TOLD_MS;
   await runs();

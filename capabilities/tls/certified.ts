@@ -84,9 +84,11 @@ async function findGiven(context: Context): Promise<Given | NonNullable<Observed
   const { issuer, secretName = names.issued(name), sans } = cluster.spec.tls;
   const from = `Secret ${secretName}`;
   const secret = await kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name: secretName });
-  if (!secret && issuer) return { waitsFor: `cert-manager to fill ${from}` };
+  if (!secret && issuer) return { waitsFor: `cert-manager to create ${from}` };
   if (!secret)
-    return { problem: `${from} does not exist. Make it in ${namespace}, with tls.crt and tls.key.` };
+    return {
+      problem: `${from} does not exist. Create it in namespace ${namespace} with the keys tls.crt and tls.key.`,
+    };
   const [certificate, key, authority] = ["tls.crt", "tls.key", "ca.crt"].map((one) => valueOf(secret, one));
   const addTo = issuer && `ca.crt in the issuer's own Secret, and delete ${from}`;
   return judge(
@@ -104,19 +106,19 @@ async function findGiven(context: Context): Promise<Given | NonNullable<Observed
 /** Names the members whose replication would break if port 3306 served an external certificate. */
 function withoutEntrance(instances: readonly ObservedInstance[] = []): string | undefined {
   const members = instances.filter(({ wanted, kind }) => wanted && kind !== "witness");
-  if (members.length === 0) return "the first instance";
+  if (members.length === 0) return "the first instance to be created";
   const lacking = members.filter(({ member }) => {
     const { members: port, source = ADMIN_PORT } = member?.ports ?? {};
     return port !== ADMIN_PORT || source !== ADMIN_PORT;
   });
   const who = lacking.map(({ name }) => name).join(", ");
-  return who === "" ? undefined : `${who} to have an entrance for other members, which comes with a restart`;
+  return who === "" ? undefined : `${who} to restart and use the admin port for replication`;
 }
 
 function waitOf(step: Step): string | undefined {
-  if (step.do === "tell") return "clients, who are told of its CA first";
+  if (step.do === "tell") return "clients to pick up the new CA certificate";
   return step.do === "wait"
-    ? `clients, who are told of its CA until ${rfc3339(new Date(step.untilMs))}`
+    ? `clients to pick up the new CA certificate (until ${rfc3339(new Date(step.untilMs))})`
     : undefined;
 }
 

@@ -50,18 +50,24 @@ test("publishes the public root CA when ca.crt is empty", async () => {
 test("reports each certificate problem with a remedy", async () => {
   const other = await makeAuthority("Other", at(-10), at(3_650));
   const rows: [Partial<GivenData>, string][] = [
-    [{ certificate: "" }, "tls.crt has no certificate. Write"],
-    [{ key: "" }, "tls.key has no private key that can be read. Write"],
-    [{ key: other.key }, "tls.key is not the key of the certificate in tls.crt. Write"],
-    [await leafOf(root, { dnsNames: ["x"] }), "the certificate is not good for db.example.com. Ask"],
-    [await leafOf(root, { usages: ["client"] }), "the certificate is not one for servers. Ask"],
-    [await leafOf(root, { to: -0.5 }), "CN=x ended 2026-11-30T12:00:00.000Z. Renew"],
-    [await leafOf(root, { from: 1 }), "CN=x is not good before 2026-12-02T00:00:00.000Z. It is taken then"],
+    [{ certificate: "" }, "tls.crt contains no certificate. Store"],
+    [{ key: "" }, "tls.key contains no readable private key. Store"],
+    [{ key: other.key }, "tls.key does not match the certificate in tls.crt. Store"],
+    [await leafOf(root, { dnsNames: ["x"] }), "the certificate is not valid for db.example.com. Request"],
+    [
+      await leafOf(root, { usages: ["client"] }),
+      "the certificate does not allow server authentication. Request",
+    ],
+    [await leafOf(root, { to: -0.5 }), "CN=x expired at 2026-11-30T12:00:00.000Z. Renew"],
+    [
+      await leafOf(root, { from: 1 }),
+      "CN=x is not valid before 2026-12-02T00:00:00.000Z. It will be used from that time",
+    ],
     [
       { authority: "" },
-      "it says nothing of who signed CN=x. Add the certificate of CN=Example Corp to ca.crt",
+      "the certificate chain is missing the issuer of CN=x. Add the certificate of CN=Example Corp to ca.crt",
     ],
-    [{ authority: other.certificate }, "it says nothing of who signed CN=x. Add"],
+    [{ authority: other.certificate }, "the certificate chain is missing the issuer of CN=x. Add"],
   ];
   for (const [data, text] of rows)
     expect(judged(data)).toEqual({ problem: expect.stringContaining(`Secret corp: ${text}`) as string });
@@ -105,6 +111,7 @@ test("gives intermediate certificates to mysqld but not to clients", () => {
     chain: certificatesIn(text("i.crt") + text("r.crt")),
   });
   expect(judge({ ...data, authority: text("i.crt") }, today)).toEqual({
-    problem: "Secret corp: it says nothing of who signed CN=i. Add the certificate of CN=Root to ca.crt.",
+    problem:
+      "Secret corp: the certificate chain is missing the issuer of CN=i. Add the certificate of CN=Root to ca.crt.",
   });
 });

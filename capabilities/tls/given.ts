@@ -57,8 +57,8 @@ export function judge(data: GivenData, expected: Expected): Given | Wrong {
   if (leaf === undefined)
     return wrong(
       from,
-      "tls.crt has no certificate",
-      "Write the certificate there, then those that signed it.",
+      "tls.crt contains no certificate",
+      "Store the PEM certificate there, followed by any intermediate certificates.",
     );
   const problem = wrongKey(key, leaf) ?? wrongUse(leaf, expected);
   if (problem) return wrong(from, ...problem);
@@ -67,7 +67,7 @@ export function judge(data: GivenData, expected: Expected): Given | Wrong {
   if (unknown !== undefined)
     return wrong(
       from,
-      `it says nothing of who signed ${nameOf(unknown)}`,
+      `the certificate chain is missing the issuer of ${nameOf(unknown)}`,
       `Add the certificate of ${oneLine(unknown.issuer)} to ${addTo}.`,
     );
   const late = [leaf, ...path].map((one) => wrongDate(one, expected.now)).find((one) => one !== undefined);
@@ -104,34 +104,40 @@ function wrongKey(pem: string, leaf: X509Certificate): Reason | undefined {
   try {
     key = createPrivateKey(pem);
   } catch {
-    return ["tls.key has no private key that can be read", "Write it there as PEM, without a passphrase."];
+    return ["tls.key contains no readable private key", "Store the key in PEM format without a passphrase."];
   }
   return leaf.checkPrivateKey(key)
     ? undefined
-    : ["tls.key is not the key of the certificate in tls.crt", "Write the pair that belongs together."];
+    : ["tls.key does not match the certificate in tls.crt", "Store a matching certificate and key."];
 }
 
 /** Checks that clients would accept the certificate for this server. */
 function wrongUse(leaf: X509Certificate, { names }: Expected): Reason | undefined {
   const { keyUsage } = leaf as { readonly keyUsage?: readonly string[] };
   if (keyUsage !== undefined && !keyUsage.includes(SERVER_AUTH))
-    return ["the certificate is not one for servers", "Ask for one with the usage server auth."];
+    return [
+      "the certificate does not allow server authentication",
+      "Request a certificate with the serverAuth extended key usage.",
+    ];
   const missing = names.filter(
     (name) => (isIP(name) === 0 ? leaf.checkHost(name) : leaf.checkIP(name)) === undefined,
   );
   if (missing.length === 0) return undefined;
   return [
-    `the certificate is not good for ${missing.join(", ")}`,
-    "Ask for one with that name, or write the names that clients use in spec.tls.sans.",
+    `the certificate is not valid for ${missing.join(", ")}`,
+    "Request a certificate that includes every listed name, or set spec.tls.sans to the names that clients use.",
   ];
 }
 
 function wrongDate(certificate: X509Certificate, now: Date): Reason | undefined {
   const begin = new Date(certificate.validFrom);
   if (now < begin)
-    return [`${nameOf(certificate)} is not good before ${begin.toISOString()}`, "It is taken then."];
+    return [
+      `${nameOf(certificate)} is not valid before ${begin.toISOString()}`,
+      "It will be used from that time.",
+    ];
   const end = endOf(certificate);
-  return now < end ? undefined : [`${nameOf(certificate)} ended ${end.toISOString()}`, "Renew it."];
+  return now < end ? undefined : [`${nameOf(certificate)} expired at ${end.toISOString()}`, "Renew it."];
 }
 
 /** Follows the issuers up to a root. `unknown` is the certificate whose issuer could not be found. */

@@ -81,7 +81,9 @@ test("reissues certificates without key identifiers, keeping the CA compatible w
     expect(valueOf(secret(name), "ca.crt")).toBe(certificate("shop-ca"));
   }
   expect(w.events("CertificateRenewed").sort()).toEqual(
-    [...SECRETS].sort().map((name) => `Made a new certificate in Secret ${name} (without key identifiers).`),
+    [...SECRETS]
+      .sort()
+      .map((name) => `Renewed the certificate in Secret ${name} because it had no key identifiers.`),
   );
   expect(w.kube.all("Pod").map(({ metadata }) => metadata.uid)).toEqual(pods);
   expect(w.condition("Ready").status).toBe("True");

@@ -90,12 +90,14 @@ export async function askIssuer(context: Context): Promise<Observed["certified"]
   try {
     const [foreign] = await applier.all([wanted]);
     if (foreign)
-      return refusal(`Certificate ${metadata.name} is there already, and not this cluster's. Rename it.`);
+      return refusal(
+        `Certificate ${metadata.name} already exists and does not belong to this cluster. Rename that Certificate.`,
+      );
   } catch (error) {
     const isAbsent = error instanceof ApplyError && error.failures.some(({ reason }) => isAbsentKind(reason));
     if (!isAbsent) throw error;
     return refusal(
-      `cert-manager, which spec.tls.issuer needs, is not installed (${errorText(error)}). Install it, or use spec.tls.secretName.`,
+      `spec.tls.issuer requires cert-manager, which is not installed (${errorText(error)}). Install it, or use spec.tls.secretName.`,
     );
   }
   const get = (kind: string, name: string): Promise<IssuedCertificate | undefined> =>
@@ -106,15 +108,16 @@ export async function askIssuer(context: Context): Promise<Observed["certified"]
   const issuer = issuerOf(context);
   if (issuing.status === "False")
     return refusal(
-      `${issuer} gives no certificate: ${sentence(issuing)} When the cause is mended, "kubectl delete certificate ${metadata.name} -n ${namespace}" asks again at once.`,
+      `${issuer} failed to issue a certificate: ${sentence(issuing)} After fixing the cause, run "kubectl delete certificate ${metadata.name} -n ${namespace}" to retry immediately.`,
     );
   const attempt = await get("CertificateRequest", `${metadata.name}-${(stored?.status?.revision ?? 0) + 1}`);
   const pending = conditionOf(attempt, "Ready");
-  if (pending?.message === undefined) return { waitsFor: `cert-manager to fill Secret ${metadata.name}` };
+  if (pending?.message === undefined)
+    return { waitsFor: `cert-manager to write the certificate to Secret ${metadata.name}` };
   const sinceMs = Date.parse(issuing.lastTransitionTime ?? "");
   return now.getTime() > sinceMs + PATIENCE_MS
-    ? refusal(`${issuer} gives no certificate: ${sentence(pending)}`)
-    : { waitsFor: `${issuer}: ${sentence(pending).slice(0, -1)}` };
+    ? refusal(`${issuer} has not issued a certificate: ${sentence(pending)}`)
+    : { waitsFor: `${issuer} to issue the certificate: ${sentence(pending).slice(0, -1)}` };
 }
 
 /**
@@ -144,5 +147,5 @@ const issuerOf = ({ cluster }: Context): string => {
   return `cert-manager's ${kind} ${name}`;
 };
 
-const sentence = ({ message = "it does not say why" }: IssuerCondition): string =>
+const sentence = ({ message = "no reason was given" }: IssuerCondition): string =>
   `${message.replace(/\s+/g, " ").replace(/\.$/, "")}.`;
