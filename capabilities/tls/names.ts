@@ -1,15 +1,18 @@
-/** The names that the cluster's certificates are good for. */
+/** The subject alternative names of the cluster's certificates. */
 import { isIP } from "node:net";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
 import { certifiedNames } from "../../api/plan/services";
 
-/** `x`, `x.ns`, `x.ns.svc`, `x.ns.svc.<domain>`: every form in which a client may write a Service's name. */
+/**
+ * Returns every form of a Service name that a client may use: `x`, `x.ns`, `x.ns.svc` and
+ * `x.ns.svc.<domain>`.
+ */
 export function qualified(name: string, namespace: string, domain: string): string[] {
   return [name, `${name}.${namespace}`, `${name}.${namespace}.svc`, `${name}.${namespace}.svc.${domain}`];
 }
 
-/** mysqld's certificate: the Services that clients use, each pod by name, and the pod's own loopback. */
+/** mysqld's certificate covers the client Services, each pod and localhost. */
 export function serverNames(
   cluster: string,
   namespace: string,
@@ -20,16 +23,16 @@ export function serverNames(
   return [...services.flatMap((service) => qualified(service, namespace, domain)), "localhost"];
 }
 
-/** In every agent's certificate of this cluster, whatever its namespace: it lets nobody in. */
+/** This name does not include the namespace, so it must not be used for authorisation. */
 export const agentName = (cluster: string): string => `agent.${cluster}.porpoise`;
 
-/** The agents' certificate, also the controller's own towards them. */
+/** The controller also uses the agents' certificate as its client certificate. */
 export function agentNames(cluster: string, namespace: string, domain: string): string[] {
   const pods = `*.${names.instancesService(cluster)}`;
   return [...qualified(pods, namespace, domain), agentName(cluster)];
 }
 
-/** spec.tls.sans, the addresses as certificates have them. */
+/** Splits `spec.tls.sans` into DNS names and IP addresses in canonical form. */
 export function ownNames(sans: readonly string[] = []): { dnsNames: string[]; ipAddresses: string[] } {
   return {
     dnsNames: sans.filter((name) => isIP(name) === 0),

@@ -1,7 +1,7 @@
 /**
- * The cluster's own CA and the two certificates it signs: mysqld's (`<c>-tls`) and the agents' (`<c>-agent`),
- * which is also the controller's own towards the agents. Renewed in time (spec.tls); kubelet brings the new
- * files into the pods and the agents load them again.
+ * Manages the cluster's CA and the two certificates that it signs: mysqld's (`<cluster>-tls`) and the agents'
+ * (`<cluster>-agent`), which the controller also uses as a client. They are renewed according to `spec.tls`.
+ * The kubelet delivers the new files, and the agents reload them.
  */
 import { parseDurationMs } from "../../api/kinds/duration";
 import { isCertified } from "../../api/plan/effectiveOptions";
@@ -49,7 +49,7 @@ interface Leaf {
 }
 
 /**
- * Makes and renews certificates. @returns their state and the controller's credentials towards the agents.
+ * Issues and renews the certificates. Returns their state and the controller's credentials for the agents.
  */
 export async function reconcileTls(context: Context): Promise<Partial<Observed>> {
   const { name, namespace, settings, cluster } = context;
@@ -87,18 +87,18 @@ export async function reconcileTls(context: Context): Promise<Partial<Observed>>
   };
 }
 
-/** What clients see of mysqld's certificate, as the status says it. */
+/** Summarises mysqld's certificate for `status.tls`. */
 async function shownBy(server: KeyPair, authority: KeyPair): Promise<Shown | undefined> {
   const facts = await readCertificate(server.certificate, authority.certificate);
   return facts && { issuer: facts.issuer.slice(0, 512), notAfter: rfc3339(facts.notAfter) };
 }
 
 interface Authority extends KeyPair {
-  /** What its certificates are checked by: two while the CA changes. */
+  /** The trust bundle, which holds two CAs during a rotation. */
   readonly trusted: string;
-  /** Made by us, for this cluster alone; else the user's, who may sign other things with it. */
+  /** True if Porpoise created the CA for this cluster. A user's CA may also sign unrelated certificates. */
   readonly isOwn: boolean;
-  /** Secret and reason, where its certificate was made anew. */
+  /** The event message, if the certificate was renewed in this reconcile. */
   readonly renewed?: string;
 }
 
@@ -125,17 +125,18 @@ async function ensureAuthority(context: Context): Promise<Authority> {
 interface LeafEnd {
   readonly pair: KeyPair;
   readonly notAfter: Date;
-  /** The authority signed it, and it has not ended. */
+  /** True if the CA signed the certificate and it has not expired. */
   readonly isGood: boolean;
-  /** Secret and reason, where it was made anew. */
+  /** The event message, if the certificate was renewed in this reconcile. */
   readonly renewed?: string;
   /**
-   * It would have to be made anew, and the Secret is not ours: a certificate that somebody else serves with.
+   * Set if the certificate needs renewal but Porpoise does not manage its Secret, which another server may
+   * use.
    */
   readonly foreignObject?: ForeignObject;
 }
 
-/** A certificate that others signed is renewed by them, and brought here by certified.ts. */
+/** An external certificate is renewed by its issuer and copied here by externalCertificate.ts. */
 async function ensureServer(context: Context, authority: Authority, leaf: Leaf): Promise<LeafEnd> {
   const stored = context.secrets.get(leaf.secret);
   if (!stored || !isOthers(stored) || !isCertified(context.cluster.spec))
@@ -160,7 +161,7 @@ async function ensureLeaf(context: Context, authority: Authority, leaf: Leaf): P
     if (!found && !isTold(stored, authority)) await replace(context, stored, { pair, authority });
     return { pair, notAfter: facts.notAfter, isGood: true };
   }
-  // What our own authority signed is ours: a Secret that was restored without its label.
+  // If the cluster's own CA signed the certificate, this is Porpoise's Secret, restored without its label.
   const isOurs = found?.cluster === undefined && authority.isOwn && facts?.trusted === true;
   const foreignObject = isOurs ? undefined : found;
   if (foreignObject) return { pair, ...stateOf(facts, now), foreignObject };
@@ -181,7 +182,7 @@ function dueOf(
   leaf: Leaf,
   facts: CertificateFacts | undefined,
 ): Due {
-  // Nobody asked for the loopback: a user's own certificate may lack it.
+  // The loopback address is optional, because a user-supplied certificate may not have it.
   const wanted = [...leaf.dnsNames, ...leaf.ipAddresses.filter((ip) => ip !== LOOPBACK)];
   const { renewBefore } = cluster.spec.tls;
   const due = renewalReason(facts, wanted, { now, renewBeforeMs: parseDurationMs(renewBefore) });
@@ -190,8 +191,8 @@ function dueOf(
 }
 
 /**
- * Whether it says by what it is checked: while the CA changes by two, and with another's certificate by that
- * one's, too.
+ * Checks that ca.crt holds the trust bundle. While an external certificate is involved, it may also hold that
+ * certificate's CAs.
  */
 function isTold(stored: Secret, { trusted }: Authority): boolean {
   const known = valueOf(stored, "ca.crt");
@@ -199,9 +200,7 @@ function isTold(stored: Secret, { trusted }: Authority): boolean {
   return certificatesIn(trusted).every((one) => certificatesIn(known).includes(one));
 }
 
-/**
- * Where the certificate was another's, clients go on to know its authority: some members show it for a while.
- */
+/** When an external certificate is replaced, its CA stays published, because some members still serve it. */
 async function replace(
   context: Context,
   stored: Secret,
@@ -219,7 +218,9 @@ async function replace(
   );
 }
 
-/** Whether somebody else's certificate suits strict clients is his affair. */
+/**
+ * Missing key identifiers and rotation requests are no reason to replace a certificate that a user supplied.
+ */
 const toRenew = (reason: Due, found: ForeignObject | undefined): Due =>
   (reason === UNIDENTIFIED || reason === "asked for") && found ? undefined : reason;
 

@@ -1,4 +1,4 @@
-/** The cluster's certificates. */
+/** The reconcilers that issue and roll out the cluster's certificates. */
 import { parseDurationMs } from "../../api/kinds/duration";
 import { names } from "../../api/kinds/names";
 import { SECRETS } from "../cluster/secrets";
@@ -11,7 +11,8 @@ import { reconcileTls } from "./reconcile";
 const CERT_MANAGER = "cert-manager.io/v1";
 const DAY_MS = 86_400_000;
 /**
- * With so few days left, or a quarter of the time in which it should be renewed, that has failed for long.
+ * Renewal has been failing for a long time once less than this, and less than a quarter of `renewBefore`,
+ * remains.
  */
 const EXPIRING_MS = 7 * DAY_MS;
 
@@ -44,7 +45,7 @@ export const certificatesReconciler: Reconciler = {
     })),
 };
 
-/** After the members have answered: whether each has an entrance of its own, they say themselves. */
+/** Runs after the members reconciler, because each member reports whether it uses the admin port. */
 export const certificateRolloutReconciler: Reconciler = {
   name: "certified",
   alsoWhileHeld: true,
@@ -54,7 +55,6 @@ export const certificateRolloutReconciler: Reconciler = {
   }),
 };
 
-/** The certificates are good for a while. */
 function tlsValid(facts: Facts): Finding {
   const { observed, cluster, now } = facts;
   const { tls: found } = observed;
@@ -72,7 +72,6 @@ function tlsValid(facts: Facts): Finding {
 const notGoodFor = (host: string, cluster: string): string =>
   `It is not good for ${host}, the host in Secret ${names.appSecret(cluster)}: clients there that check names are refused. Ask for one with that name too, or let them connect by a name it has.`;
 
-/** Of a certificate that others signed. */
 function shownBy({ observed: { certified }, cluster }: Facts, until: string): Finding | undefined {
   if (certified === undefined) return undefined;
   if ("problem" in certified)

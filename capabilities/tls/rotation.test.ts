@@ -1,7 +1,6 @@
 /**
- * MySQLOperation rotate of the CA and of certificates, in whole runs of the controller: at every moment each
- * certificate in use is trusted by everybody who has taken up the Secrets of now, and by those who still have
- * the ones of a step before.
+ * Tests CA and certificate rotation through complete reconciles. Every certificate in use must always be
+ * trusted both by pods with the current Secrets and by pods that are one step behind.
  */
 import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
@@ -19,7 +18,7 @@ const value = (name: string, key: string): string =>
 const LEAVES = ["shop-tls", "shop-agent"] as const;
 const trustedBy = (name: string): readonly string[] => certificatesIn(value(name, "ca.crt"));
 
-/** What pods have: as long as the kubelet has not brought them others, that of before. */
+/** The files in the pods, which lag behind the Secrets until the kubelet updates them. */
 let pods: { readonly leaves: readonly string[]; readonly trusted: readonly (readonly string[])[] };
 
 const inSecrets = (): typeof pods => ({
@@ -27,7 +26,7 @@ const inSecrets = (): typeof pods => ({
   trusted: [...LEAVES, "shop-app"].map(trustedBy),
 });
 
-/** Kubelets bring the Secrets, agents and mysqlds load them. */
+/** Simulates kubelets delivering the Secrets, and agents and mysqld loading them. */
 function takeUp(): void {
   pods = inSecrets();
   const [mysqld, agent] = LEAVES.map((name) => inForceDigest(value(name, "tls.crt"), value(name, "ca.crt")));
@@ -38,7 +37,7 @@ function takeUp(): void {
 const isTrusted = (leaf: string, by: readonly string[]): boolean =>
   by.some((ca) => new X509Certificate(leaf).verify(new X509Certificate(ca).publicKey));
 
-/** Any pod may have the files of now or of before, and meets any other. */
+/** Any two pods may connect, and each may have the current or the previous files. */
 function assertTrust(): void {
   const now = inSecrets();
   for (const leaf of [...pods.leaves, ...now.leaves])
@@ -58,7 +57,7 @@ beforeEach(async () => {
   takeUp();
 });
 
-test("a new CA is trusted, then it signs, then the former one goes; nobody meets a certificate that he does not trust", async () => {
+test("a CA rotation trusts the new CA, signs with it and removes the old one without ever breaking trust", async () => {
   const former = value("shop-ca", "tls.crt");
   w.ask("renew", { type: "rotate", rotate: { what: "ca" } });
   await runs();
@@ -87,7 +86,7 @@ test("a new CA is trusted, then it signs, then the former one goes; nobody meets
   );
 });
 
-test("certificates alone: the CA stays", async () => {
+test("rotating only the certificates keeps the CA", async () => {
   const [ca, before] = [value("shop-ca", "tls.crt"), inSecrets().leaves];
   w.nowMs += 60_000;
   w.ask("renew", { type: "rotate", rotate: { what: "certificates" } });
@@ -103,7 +102,7 @@ test("certificates alone: the CA stays", async () => {
   expect([value("shop-ca", "tls.crt"), inSecrets().leaves]).toEqual([ca, after]);
 });
 
-test("a CA of yours is not replaced", async () => {
+test("a user-supplied CA is not rotated", async () => {
   const ref = { apiVersion: "v1", kind: "Secret", namespace: "retail", name: "shop-ca" };
   await w.kube.patch(ref, { metadata: { labels: { "porpoise.dev/cluster": null }, ownerReferences: null } });
   w.ask("renew", { type: "rotate", rotate: { what: "ca" } });

@@ -1,23 +1,20 @@
 /**
- * A new CA for a cluster that serves. Everybody is told of it beside the former one; when they know both, it
- * signs all certificates; when these are in force everywhere, the former one goes. Where it stands `<c>-ca`
- * says itself. Pure.
+ * Plans the CA rotation of a running cluster. The new CA is first trusted alongside the old one, then signs
+ * all certificates, and the old CA is removed once those are in use everywhere. All state is in the
+ * `<cluster>-ca` Secret.
  */
 import { KEPT_MS, TOLD_MS } from "./changeover";
 
 export interface Rotation {
-  /** Asked for, and the CA is older than that. */
+  /** A rotation was requested after the current CA was created. */
   readonly isDue: boolean;
-  /** There is a next CA, which signs nothing yet. */
+  /** The new CA exists but signs nothing yet. */
   readonly isAnnounced: boolean;
-  /** A former CA is still trusted. */
+  /** A previous CA is still trusted. */
   readonly hasFormer: boolean;
-  /** When the last step was, ms since 1970. */
+  /** The time of the last step, in Unix milliseconds. */
   readonly changedMs: number;
-  /**
-   * Who has not taken up yet what the Secrets say, as the end of a sentence "waits for"; undefined = all
-   * have.
-   */
+  /** What has not received the current certificates yet, as a phrase that follows "Waiting for". */
   readonly behind?: string;
 }
 

@@ -21,7 +21,7 @@ beforeAll(async () => {
   agent = await issue(ca, { ...leaf(names), usages: ["server", "client"], ...validFor(90, now) });
 });
 
-test("OpenSSL accepts what we make: chain, key, names, usages", () => {
+test("OpenSSL accepts the chain, key, names and usages of an issued certificate", () => {
   const certificate = new X509Certificate(agent.certificate);
   expect(certificate.verify(new X509Certificate(ca.certificate).publicKey)).toBe(true);
   expect(certificate.checkIssued(new X509Certificate(ca.certificate))).toBe(true);
@@ -33,7 +33,7 @@ test("OpenSSL accepts what we make: chain, key, names, usages", () => {
   expect(new X509Certificate(ca.certificate).ca).toBe(true);
 });
 
-test("mutual TLS with it works, and without a certificate does not", async () => {
+test("mutual TLS succeeds with the agent certificate and fails without one", async () => {
   const { certificate: cert, key } = agent;
   const server = createServer(
     { cert, key, ca: ca.certificate, requestCert: true, rejectUnauthorized: true },
@@ -54,13 +54,13 @@ test("mutual TLS with it works, and without a certificate does not", async () =>
   server.close();
 });
 
-/** So many days after it was made, 30 days before the end being in time. */
+/** Returns the time `days` after issuance, with renewal due 30 days before expiry. */
 const at = (days: number) => ({
   now: new Date(now.getTime() + days * 86_400_000),
   renewBeforeMs: 30 * 86_400_000,
 });
 
-test("a certificate is made anew when it is missing, foreign, old, or lacks a name", async () => {
+test("a certificate is renewed when it is missing, untrusted, expiring or without a required name", async () => {
   const names = agentNames("shop", "retail", "cluster.local");
   const facts = await readCertificate(agent.certificate, ca.certificate);
   expect(facts?.issuer).toBe("CN=porpoise retail/shop");
@@ -76,7 +76,7 @@ test("a certificate is made anew when it is missing, foreign, old, or lacks a na
   expect(await readCertificate("nonsense", ca.certificate)).toBeUndefined();
 });
 
-test("mysqld's certificate is good for every name a client may use", () => {
+test("mysqld's certificate covers every name that a client may use", () => {
   const names = serverNames("shop", "retail", "cluster.local");
   expect(names).toEqual(
     expect.arrayContaining([
@@ -90,7 +90,7 @@ test("mysqld's certificate is good for every name a client may use", () => {
   );
 });
 
-test("names and addresses of one's own, and how long it is good", async () => {
+test("the certificate honours spec.tls.sans and spec.tls.duration", async () => {
   const w = new PlayedCluster();
   const tls = {
     sans: ["mysql.example.com", "2001:0DB8::0005", "10.1.2.3"],

@@ -1,4 +1,4 @@
-/** Declared users and databases with Kubernetes' and the agent's parts played, look by look. */
+/** Tests MySQLUser and MySQLDatabase reconciliation against a fake API server and agent. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
 import { isHashOf } from "../../api/mysql/passwordHash";
@@ -13,7 +13,7 @@ beforeEach(() => {
   w = new PlayedAccounts();
 });
 
-test("a user with nothing but a cluster gets an account, a password and a Secret to connect with", async () => {
+test("a minimal MySQLUser gets an account, a password and a connection Secret", async () => {
   w.user("api", { grants: [{ scope: "shop_eu.*", preset: "readWrite" }] });
   await w.look();
   expect(w.said("MySQLUser retail/api")).toBe("Ready: Account api is in MySQL as written here.");
@@ -46,12 +46,12 @@ test("a user with nothing but a cluster gets an account, a password and a Secret
     passwordChangedAt: "2026-11-21T12:00:00Z",
   });
   expect(JSON.stringify(w.agents.wantedAccounts)).not.toContain(password);
-  // The API server refuses whatever else a Secret has.
+  // The API server would reject any other field in a Secret.
   const fields = Object.keys(w.kube.find("Secret retail/api-mysql")!).sort();
   expect(fields).toEqual(["apiVersion", "data", "kind", "metadata", "type"]);
 });
 
-test("at rest nothing is read, written or told again, also by a controller that starts anew", async () => {
+test("unchanged accounts cause no API requests or agent updates, even after a controller restart", async () => {
   w.user("api");
   w.database("shop");
   await w.look(3);
@@ -63,14 +63,14 @@ test("at rest nothing is read, written or told again, also by a controller that 
   expect(w.agents.wantedAccounts).toBe(told);
 });
 
-describe("a password", () => {
+describe("a MySQLUser's password", () => {
   const own = (labels: object, data: Record<string, string> = { password: "mine" }): void =>
     w.kube.put({
       ...{ apiVersion: "v1", kind: "Secret", metadata: { name: "mine", namespace: "retail", labels } },
       data: Object.fromEntries(Object.entries(data).map(([key, value]) => [key, btoa(value)])),
     } as Secret);
 
-  test("is read only from a Secret that is labelled for this very user", async () => {
+  test("is read only from a Secret labelled for that MySQLUser", async () => {
     w.user("api", { password: { secretName: "mine" } });
     const waits =
       "Pending: Waits for Secret mine with label porpoise.dev/user=api: without it no Secret is read.";
@@ -90,7 +90,7 @@ describe("a password", () => {
     expect(w.secret("api-mysql")["uri"]).toContain("api:mine@");
   });
 
-  test("that is edited works at once, the former one for a day more", async () => {
+  test("takes effect when edited, and the previous one works for another day", async () => {
     w.user("api");
     await w.look();
     const former = w.secret("api-mysql")["password"];
@@ -107,7 +107,7 @@ describe("a password", () => {
     expect(w.hashes().map((hash) => isHashOf(hash, "edited"))).toEqual([true]);
   });
 
-  test("whose Secret is deleted works for a day more, and an event tells of the new one", async () => {
+  test("works for another day after its Secret is deleted, and an event reports the new one", async () => {
     w.user("api");
     await w.look();
     const former = w.secret("api-mysql")["password"];
@@ -131,7 +131,7 @@ describe("a password", () => {
     expect(letIn()).toEqual([password]);
   });
 
-  test("that ends in a line break works with and without it", async () => {
+  test("works with and without its trailing line break", async () => {
     w.user("api", { password: { secretName: "mine" } });
     own({ [LABEL.user]: "api" }, { password: "mine\n" });
     await w.look();
@@ -141,7 +141,7 @@ describe("a password", () => {
     ]);
   });
 
-  test("is never written over a Secret of somebody else", async () => {
+  test("never overwrites an unrelated Secret", async () => {
     w.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name: "api-mysql", namespace: "retail" } });
     w.user("api");
     await w.look();
@@ -152,22 +152,22 @@ describe("a password", () => {
   });
 });
 
-describe("what an object waits for", () => {
-  test("its cluster", async () => {
+describe("a MySQLUser or MySQLDatabase", () => {
+  test("waits for its cluster to be created", async () => {
     w.kube.objects.delete("MySQLCluster retail/shop");
     w.user("api");
     await w.look();
     expect(w.said("MySQLUser retail/api")).toBe("Pending: Waits for cluster shop, which does not exist.");
   });
 
-  test("a primary", async () => {
+  test("waits for a primary", async () => {
     w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
     w.database("shop");
     await w.look();
     expect(w.said("MySQLDatabase retail/shop")).toBe("Pending: Waits for a primary of shop.");
   });
 
-  test("the end of a pause", async () => {
+  test("waits while its cluster is paused", async () => {
     w.kube.put(sample({ paused: true }));
     w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
     w.user("api");
@@ -175,7 +175,7 @@ describe("what an object waits for", () => {
     expect(w.said("MySQLUser retail/api")).toBe("Pending: Waits for shop to be unpaused.");
   });
 
-  test("nothing, where it is as it was: a failover takes no account away", async () => {
+  test("stays Ready during a failover unless its spec changes", async () => {
     w.user("api");
     await w.look();
     w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
@@ -188,14 +188,14 @@ describe("what an object waits for", () => {
     expect(w.said("MySQLUser retail/api")).toBe("Pending: Waits for a primary of shop.");
   });
 
-  test("its cluster's consent", async () => {
+  test("waits until the cluster allows its namespace", async () => {
     w.put("MySQLUser", "api", { cluster: "shop", clusterNamespace: "retail" }, { namespace: "sales" });
     await w.look();
     expect(w.said("MySQLUser sales/api")).toContain("retail/shop does not admit sales");
     expect(w.agents.wantedAccounts).toBeUndefined();
   });
 
-  test("an agent that knows of accounts", async () => {
+  test("waits for an agent that supports account management", async () => {
     const { OldAgent } = await import("../../agentClient/agents");
     w.agents.accounts = () => Promise.reject(new OldAgent("404"));
     w.user("api");
@@ -205,7 +205,7 @@ describe("what an object waits for", () => {
     );
   });
 
-  test("an agent that does not lead any more: it is asked again soon", async () => {
+  test("is retried soon if the agent is no longer the leader", async () => {
     w.agents.accounts = () => Promise.reject(new Error("this member does not lead"));
     w.user("api");
     await w.look();
@@ -213,7 +213,7 @@ describe("what an object waits for", () => {
     expect(await w.controller.look("retail/shop")).toEqual({ requeueAfterMs: 5_000 });
   });
 
-  test("MySQL, in its words", async () => {
+  test("fails with MySQL's error message", async () => {
     w.agents.refusedByMysql.set("retail/api", "MySQL: Table 'shop.t' doesn't exist");
     w.user("api");
     await w.look();
@@ -221,10 +221,10 @@ describe("what an object waits for", () => {
   });
 });
 
-describe("deletion", () => {
+describe("deleting a MySQLUser or MySQLDatabase", () => {
   const deleted = { deletionTimestamp: "2026-11-21T13:00:00Z" };
 
-  test("waits until the account is gone", async () => {
+  test("waits until the account is dropped", async () => {
     w.user("api", {}, deleted);
     w.agents.refusedByMysql.set("retail/api", "MySQL: the lock is taken");
     await w.look();
@@ -235,7 +235,7 @@ describe("deletion", () => {
     expect(w.find("MySQLUser retail/api")).toBeUndefined();
   });
 
-  test("says how to go at once while MySQL is away", async () => {
+  test("explains how to skip the drop while MySQL is unavailable", async () => {
     w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
     w.user("api", {}, deleted);
     await w.look();
@@ -248,7 +248,7 @@ describe("deletion", () => {
     { what: "there is no cluster", before: () => w.kube.objects.delete("MySQLCluster retail/shop") },
     { what: "the cluster is deleted, too", before: () => w.kube.put(sample({}, deleted)) },
     { what: "the cluster never had a primary", before: () => w.kube.put(sample()) },
-  ])("waits for nobody where $what", async ({ before }) => {
+  ])("completes immediately if $what", async ({ before }) => {
     before();
     w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
     w.user("api", {}, deleted);
@@ -260,7 +260,7 @@ describe("deletion", () => {
     ]);
   });
 
-  test("with retain the account stays, and the Secret with its password", async () => {
+  test("keeps the account and its Secret with deletionPolicy: retain", async () => {
     w.user("api", { deletionPolicy: "retain" });
     await w.look();
     const stored = w.find("MySQLUser retail/api") as User;
@@ -273,7 +273,7 @@ describe("deletion", () => {
     expect(w.kube.find("Secret retail/api-mysql")?.metadata.ownerReferences).toHaveLength(1);
   });
 
-  test("a database outlives its object unless that says otherwise", async () => {
+  test("drops a database only with deletionPolicy: delete", async () => {
     w.database("kept", {}, deleted);
     w.database("dropped", { deletionPolicy: "delete" }, deleted);
     await w.look();
@@ -283,13 +283,13 @@ describe("deletion", () => {
   });
 });
 
-test("ensure: absent drops the account, and the object stays", async () => {
+test("ensure: absent drops the account and keeps the MySQLUser", async () => {
   w.user("api", { ensure: "absent" });
   await w.look();
   expect(w.said("MySQLUser retail/api")).toBe("Ready: Account api is not in MySQL.");
 });
 
-test("500 users are told in one document", async () => {
+test("sends 500 users to the agent in one document", async () => {
   for (let at = 0; at < 500; at += 1) w.user(`u${at}`);
   await w.look(1);
   expect(w.agents.wantedAccounts?.users).toHaveLength(500);

@@ -1,4 +1,4 @@
-/** Tells the leader's agent what is wanted, where it carries out something else. */
+/** Sends the desired accounts and databases to the leader's agent, unless it already has that revision. */
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { WantedUser } from "../../api/wire/users";
 import { errorText } from "../../api/kinds/errorText";
@@ -19,13 +19,13 @@ export interface AskPorts {
 
 export type Answer =
   | { readonly report: AccountsReport }
-  /** `isBrief`: an agent did not take them, as during a failover. */
+  /** `isBrief` is set if the request failed for a probably transient reason, such as a failover. */
   | { readonly waits: (object: Declared) => Outcome; readonly isBrief?: true };
 
 export interface Asked {
-  /** Those that are to be, or to go. */
+  /** The resources to create, update or drop in MySQL. */
   readonly open: readonly Declared[];
-  /** All there are. */
+  /** All of the cluster's MySQLUsers and MySQLDatabases. */
   readonly objects: readonly Declared[];
   readonly prepared: ReadonlyMap<string, Prepared>;
   readonly place: ClusterAccess | undefined;
@@ -50,8 +50,8 @@ export async function ask(ports: AskPorts, asked: Asked): Promise<Answer> {
 }
 
 /**
- * What is to go from MySQL, and nothing else: it does not wait for Secrets that are made for others. The
- * agent leaves alone what it is not told of.
+ * Sends only the accounts to drop, so that they do not wait for the Secrets of other users. The agent leaves
+ * accounts that the document omits unchanged.
  */
 export async function askToRemove(ports: AskPorts, asked: Asked): Promise<void> {
   const leader = asked.place?.leader;
@@ -85,13 +85,13 @@ function wantedUsers({ open, objects, prepared }: Asked): readonly WantedUser[] 
     const ready = login && "record" in login && isWhole(user, login) ? login : undefined;
     const wanted = wantedUser(user, ready?.record.hashes ?? [], ready?.subject);
     if (wanted.present) return ready ? [wanted] : [];
-    // The agent knows only whom the document names: the account of one that is left out would seem to be
-    // nobody's.
+    // The agent knows only the owners in the document, so the account of an omitted owner would look unowned
+    // and could be adopted and dropped.
     return [{ ...wanted, adopt: wanted.adopt && !staying.has(wanted.name) }];
   });
 }
 
-/** Without the name of its own certificate the account would open with anybody's. */
+/** Without its certificate's subject, the account would accept any client certificate. */
 const isWhole = ({ spec }: User, { subject }: Login): boolean =>
   spec.clientCertificate !== true || subject !== undefined;
 

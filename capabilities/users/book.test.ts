@@ -7,7 +7,7 @@ const user = (resourceVersion: string): Declared => ({
   metadata: { name: "api", namespace: "retail", resourceVersion },
 });
 
-test("a watch that is behind brings nothing back that was written over", () => {
+test("ignores a superseded version from a lagging watch", () => {
   const book = new DeclaredBook();
   const version = () => book.of("retail/shop")[0]?.metadata.resourceVersion;
   book.note(user("1"));

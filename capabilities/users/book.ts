@@ -1,4 +1,4 @@
-/** All declared users and databases by the cluster they are about, as watches and sweeps bring them. */
+/** Caches MySQLUsers and MySQLDatabases from watches and resyncs, indexed by cluster. */
 import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
 import { clusterKeyOf } from "../records/openRecords";
 import { isUser, keyOf, type Declared } from "./kind";
@@ -7,10 +7,12 @@ import { isShortened, userLabel } from "./userLabel";
 export class DeclaredBook {
   private readonly objects = new Map<string, Declared>();
   private readonly byCluster = new Map<string, Set<string>>();
-  /** Versions that were written over, by object: a watch that is behind brings them once more. */
+  /**
+   * The resource version that the controller last overwrote, by object. A lagging watch may deliver it again.
+   */
   private readonly former = new Map<string, string>();
 
-  /** `over`: the version that it was written over. */
+  /** Stores an object that the controller has just written. */
   write(object: Declared, over: string | undefined): void {
     if (over !== undefined) this.former.set(keyOf(object), over);
     this.note(object);
@@ -37,7 +39,7 @@ export class DeclaredBook {
     if (own?.size === 0) this.byCluster.delete(cluster);
   }
 
-  /** All there are of one kind: what is not among them is gone. */
+  /** Replaces all cached objects of one kind. */
   replace(kind: Declared["kind"], objects: readonly Declared[]): void {
     const there = new Set(objects.map(keyOf));
     for (const [key, object] of this.objects)
@@ -49,7 +51,7 @@ export class DeclaredBook {
     return [...(this.byCluster.get(cluster) ?? [])].flatMap((key) => this.objects.get(key) ?? []);
   }
 
-  /** `label`: of a Secret that it uses. */
+  /** Finds the MySQLUser that a Secret's user label refers to. */
   findUser(namespace: string, label: string): Declared | undefined {
     if (!isShortened(label)) return this.objects.get(`${MYSQLUSER_KIND} ${namespace}/${label}`);
     return [...this.objects.values()].find(

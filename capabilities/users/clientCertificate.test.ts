@@ -1,5 +1,5 @@
 /**
- * What the Secret <name>-client holds, and when it changes. That MySQL takes it:
+ * Tests the contents and renewal of the `<name>-client` Secret. Logins to MySQL are tested in
  * test/process/long/declaredCertificates.test.ts.
  */
 import { X509Certificate } from "node:crypto";
@@ -52,7 +52,7 @@ const subject = async (of?: User): Promise<string> => ((await prepare(of)) as Cl
 const held = (): X509Certificate =>
   new X509Certificate(Buffer.from(kube.find<Secret>(CLIENT)?.data?.["tls.crt"] ?? "", "base64"));
 
-test("each account has a name of its own, which MySQL is told", async () => {
+test("each account gets a client certificate with a unique subject", async () => {
   expect(await subject()).toMatch(/^\/CN=api\.[0-9a-f]{24}$/);
   expect(`/${held().subject}`).toBe(await subject());
   expect(held().verify(new X509Certificate(authority.certificate).publicKey)).toBe(true);
@@ -63,7 +63,7 @@ test("each account has a name of its own, which MySQL is told", async () => {
   });
 });
 
-test("it is renewed 30 days before its end, under the same name", async () => {
+test("renews a client certificate 30 days before expiry with the same subject", async () => {
   const first = await subject();
   const { serialNumber } = held();
   day = 59;
@@ -74,20 +74,20 @@ test("it is renewed 30 days before its end, under the same name", async () => {
   expect(Date.parse(held().validTo)).toBeGreaterThan(START_MS + 149 * DAY_MS);
 });
 
-test("another CA signs another one", async () => {
+test("reissues a client certificate when the CA changes", async () => {
   await prepare();
   await newAuthority();
   await prepare();
   expect(held().verify(new X509Certificate(authority.certificate).publicKey)).toBe(true);
 });
 
-test("whoever deletes the Secret has made the former certificate useless", async () => {
+test("deleting the Secret revokes the previous certificate by changing the subject", async () => {
   const first = await subject();
   kube.objects.delete(CLIENT);
   expect(await subject()).not.toBe(first);
 });
 
-test("a certificate that was made for another account is replaced", async () => {
+test("replaces a certificate that was issued for another account", async () => {
   await prepare();
   await prepare(user("web"));
   const [own, others] = [kube.find<Secret>(CLIENT)!, kube.find<Secret>("Secret retail/web-client")!];
@@ -95,7 +95,7 @@ test("a certificate that was made for another account is replaced", async () => 
   expect(await subject()).toMatch(/^\/CN=api\./);
 });
 
-test("the Secret goes when nobody wants it any more; somebody else's stays, and is told", async () => {
+test("deletes an unused client Secret, but keeps and reports an unrelated one", async () => {
   await prepare();
   expect(await prepare(user("api", false))).toBeUndefined();
   expect(kube.find(CLIENT)).toBeUndefined();
@@ -107,7 +107,7 @@ test("the Secret goes when nobody wants it any more; somebody else's stays, and 
   expect(kube.find(CLIENT)).toBeDefined();
 });
 
-test("a CA without its key signs nothing, and that is told", async () => {
+test("reports a CA Secret without a private key", async () => {
   const stored = kube.find<Secret>("Secret retail/shop-ca")!;
   kube.put({ ...stored, data: encoded({ "tls.crt": authority.certificate }) } as Secret);
   expect(await prepare()).toBe(

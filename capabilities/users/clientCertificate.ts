@@ -1,7 +1,7 @@
 /**
- * The Secret <name>-client: a certificate to log in with, signed by the cluster's own CA. MySQL is told its
- * name (REQUIRE SUBJECT), so it opens this account alone. A renewed one has the same name; one that is made
- * after the Secret was deleted has another.
+ * Manages the `<name>-client` Secret, which holds a client certificate signed by the cluster's CA. The
+ * account uses REQUIRE SUBJECT, so the certificate works for that account only. Renewal keeps the subject,
+ * while deleting the Secret produces a new one.
  */
 import { randomBytes } from "node:crypto";
 import { parseDurationMs } from "../../api/kinds/duration";
@@ -19,24 +19,24 @@ import { isOurs, read, write, type SecretsKube, type Target } from "./ownSecrets
 export interface Around {
   readonly kube: SecretsKube;
   readonly now: Date;
-  /** PEM; what clients check mysqld's certificate by. */
+  /** The PEM CA bundle with which clients verify mysqld. */
   readonly authority: string;
-  /** Of the cluster: for how long its certificates are good. */
+  /** The cluster's settings, which determine the certificate's lifetime. */
   readonly tls: MySQLCluster["spec"]["tls"];
-  /** Whether a Secret of this name is known to be there. */
+  /** True if the Secret is known to exist. */
   readonly isThere: boolean;
 }
 
 export interface ClientCertificate {
-  /** As MySQL reads it: "/CN=orders-api.5f0c…". */
+  /** The subject in MySQL's format, such as "/CN=orders-api.5f0c…". */
   readonly subject: string;
-  /** When it is to be looked at again, ms since 1970. */
+  /** When renewal is due, in Unix milliseconds. */
   readonly renewMs: number;
 }
 
 export const clientSecret = ({ metadata }: Pick<MySQLUser, "metadata">): string => `${metadata.name}-client`;
 
-/** @returns undefined where none is wanted; a sentence where it cannot be had */
+/** Returns undefined if the user needs no certificate, and an error message if it cannot be issued. */
 export async function prepareCertificate(
   around: Around,
   user: User,
@@ -54,7 +54,6 @@ export async function prepareCertificate(
   return typeof signer === "string" ? signer : keep(around, { user, name, stored }, signer);
 }
 
-/** Makes it anew where it is due. */
 async function keep(around: Around, target: Target, signer: KeyPair): Promise<ClientCertificate> {
   const { kube, now, authority, tls } = around;
   const { user, stored } = target;
@@ -72,14 +71,14 @@ async function keep(around: Around, target: Target, signer: KeyPair): Promise<Cl
   return { subject: `/CN=${commonName}`, renewMs: validity.notAfter.getTime() - renewBeforeMs };
 }
 
-/** Its name, where it was made for this account: "orders-api.5f0c…". */
+/** Returns the common name, such as "orders-api.5f0c…", if the certificate was issued for this account. */
 function commonNameIn(subject: string, account: string): string | undefined {
   const name = subject.replace(/^CN=/, "");
   const isOwn = name.startsWith(`${account}.`) && /^[0-9a-f]{24}$/.test(name.slice(account.length + 1));
   return isOwn ? name : undefined;
 }
 
-/** None that the agents take for one of theirs. */
+/** This name must differ from every name that agents accept as a peer. */
 const dnsName = ({ spec }: User): string => `user.${spec.cluster}.porpoise`;
 
 async function readSigner(kube: SecretsKube, user: User): Promise<KeyPair | string> {

@@ -1,4 +1,4 @@
-/** The Secret <name>-mysql: all that an application needs, in the words of the languages' drivers. Pure. */
+/** Builds the contents of the `<name>-mysql` Secret, with connection strings for common drivers. */
 import type { MySQLUserSpec } from "../../api/kinds/mysqluser";
 import { hostsOf } from "../cluster/applicationHost";
 import { JDBC_TLS } from "../cluster/jdbc";
@@ -7,22 +7,21 @@ import { NODE_TLS } from "../cluster/nodeUrl";
 export interface Connection {
   readonly username: string;
   readonly password: string;
-  /** Absent = the account has none that it could begin in. */
+  /** The default database, if the account has one. */
   readonly database?: string;
-  /** Of the cluster. */
   readonly cluster: { readonly name: string; readonly namespace: string; readonly domain: string };
-  /** cluster/applicationHost.ts */
+  /** The host that applications connect to (cluster/applicationHost.ts). */
   readonly host: string;
-  /** Of the primary's Service. */
+  /** The port of the primary Service. */
   readonly port: number;
   readonly authority: string;
-  /** The account takes encrypted connections only. */
+  /** True if the account accepts only encrypted connections. */
   readonly needsTls?: boolean;
 }
 
 /**
- * Every address connects as it stands, and those that can say so encrypt: not `uri` and `php-dsn`. To check
- * the server's certificate an application also names `ca.crt`.
+ * Every connection string works unchanged, and all except `uri` and `php-dsn` always request TLS. To verify
+ * the server, an application must also use `ca.crt`.
  */
 export function connectionValues({
   username,
@@ -40,7 +39,7 @@ export function connectionValues({
   const query = new URLSearchParams({ user: username, password }).toString();
   const uri = `mysql://${login}@${host}:${port}/${path}`;
   return {
-    // These two are asked for by the Service Binding specification.
+    // These two keys come from the Service Binding specification.
     ...{ type: "mysql", provider: "porpoise" },
     ...{ username, password, host, port: String(port) },
     "replicas-host": replicas,
@@ -55,23 +54,22 @@ export function connectionValues({
   };
 }
 
-/** The password in such a `uri`; undefined where it is none. */
+/** Returns undefined if the URI is not valid. */
 export function passwordIn(uri: string): string | undefined {
   if (!URL.canParse(uri)) return undefined;
   try {
     return decodeURIComponent(new URL(uri).password);
   } catch {
-    return undefined; // A person's own words.
+    return undefined; // A user has edited the value.
   }
 }
 
 /**
- * PyMySQL sends each character as one byte: so it gets a character for each byte, where the others send
- * UTF-8.
+ * PyMySQL sends each character as one byte, so it needs one character for each UTF-8 byte of the password.
  */
 const inLatin1 = (password: string): string => Buffer.from(password).toString("latin1");
 
-/** The first database that it may use by name. */
+/** Returns the first database that a grant names without a wildcard. */
 export function databaseOf({ grants = [] }: Pick<MySQLUserSpec, "grants">): string | undefined {
   const names = grants.map(({ scope }) => scope.slice(0, scope.indexOf(".")));
   const plain = names.find((name) => name !== "*" && !/(^|[^\\])%/.test(name));

@@ -1,4 +1,4 @@
-/** What the leader's agent is told: the wanted accounts and databases of a cluster. Pure. */
+/** Builds the document of desired accounts and databases that the leader's agent applies. */
 import { createHash } from "node:crypto";
 import type { WantedAccounts, WantedDatabase, WantedGrant, WantedUser } from "../../api/wire/users";
 import { databaseName } from "../../api/kinds/mysqldatabase";
@@ -6,7 +6,7 @@ import { MySQLUserDefaults } from "../../api/generated/mysqluser";
 import { accountName } from "../../api/kinds/mysqluser";
 import { ownerOf, type Database, type User } from "./kind";
 
-/** `hashes`: none for an account that is to go. `subject`: of its client certificate. */
+/** `hashes` is empty for an account that is to be dropped. `subject` is that of its client certificate. */
 export function wantedUser(user: User, hashes: readonly string[], subject?: string): WantedUser {
   const { spec } = user;
   const {
@@ -57,11 +57,10 @@ export function wantedDatabase(database: Database): WantedDatabase {
   };
 }
 
-/** Whether it is to be in MySQL. */
 export const isWanted = ({ metadata, spec }: User | Database): boolean =>
   metadata.deletionTimestamp === undefined && spec.ensure !== "absent";
 
-/** With a name for its content: the agent says which one it carries out. */
+/** The revision is a hash of the content. The agent reports which revision it is applying. */
 export function documentOf(
   clusterId: string,
   { users = [], databases = [], ...more }: Partial<Omit<WantedAccounts, "clusterId" | "revision">>,

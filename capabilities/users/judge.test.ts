@@ -1,11 +1,11 @@
-/** Two objects for one account that passed admission at the same moment: one has it, and stays the one. */
+/** When two resources for the same account pass admission concurrently, one must own it permanently. */
 import { expect, test } from "vitest";
 import { refuse } from "../../api/kinds/problem";
 import { sample } from "../../testkit/controller/fakes";
 import type { Declared, DeclaredRules } from "./kind";
 import { judge, MOST } from "./judge";
 
-/** As the webhooks' rule has it: whoever comes later is refused. */
+/** Rejects the later resource, as the webhook does. */
 const taken = (_: unknown, __: unknown, others: readonly Declared[]) =>
   others
     .slice(0, 1)
@@ -24,14 +24,14 @@ test.each<{ what: string; seen: readonly Declared[]; owner: string }>([
   { what: "the older one", seen: [user("a", { second: 1 }), user("b")], owner: "b" },
   { what: "of one second the one that was seen first", seen: [user("b"), user("a")], owner: "b" },
   { what: "the one that is in MySQL", seen: [user("a"), user("b", { phase: "Ready" })], owner: "b" },
-])("$what has the account", ({ seen, owner }) => {
+])("$what owns a contested account", ({ seen, owner }) => {
   const { open, told, done } = judge(seen, sample(), rules);
   expect(open.map(({ metadata }) => metadata.name)).toEqual([owner]);
   expect(told.map(([, { message }]) => message)).toEqual([`spec.name: belongs to ${owner}. Edit that.`]);
   expect(done).toEqual([]);
 });
 
-test("what comes after the 5,000th is refused, and takes no place from what is there", () => {
+test("rejects resources beyond the limit of 5,000 without displacing existing ones", () => {
   const named = (name: string, second: number) => ({ ...user(name, { second }), spec: { cluster: "shop" } });
   const late = named("late", 5);
   const seen = [late, ...Array.from({ length: MOST }, (_, at) => named(`u${at}`, 1))];
@@ -45,7 +45,7 @@ test("what comes after the 5,000th is refused, and takes no place from what is t
   ]);
 });
 
-test("guests take no place from the cluster's own namespace, however early they come", () => {
+test("at the limit, the cluster's own namespace takes priority over older resources from other namespaces", () => {
   const named = (name: string, second: number): Declared => ({
     ...user(name, { second }),
     spec: { cluster: "shop" },

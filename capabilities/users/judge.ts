@@ -1,4 +1,4 @@
-/** What of the declared objects is to be carried out, and what the others are told. Pure. */
+/** Decides which MySQLUsers and MySQLDatabases to apply, and which status the others get. */
 import { notAdmitted } from "../../api/kinds/allowedNamespaces";
 import { databaseName } from "../../api/kinds/mysqldatabase";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -10,15 +10,15 @@ import { isUser, type Database, type Declared, type DeclaredRules, type User } f
 import { refused, waiting, type Outcome } from "./outcome";
 
 export interface Judged {
-  /** With what they are told. */
+  /** Blocked or rejected resources, each with the outcome to report. */
   readonly told: readonly (readonly [Declared, Outcome])[];
-  /** They are, or are to go from, MySQL. */
+  /** Resources to create, update or drop in MySQL. */
   readonly open: readonly Declared[];
-  /** Deleted, and nothing is left to be done for them. */
+  /** Deleted resources that need no change in MySQL. */
   readonly done: readonly Declared[];
 }
 
-/** `cluster`: undefined = there is none, or none that Porpoise looks after. */
+/** `cluster` is undefined if it does not exist or Porpoise does not manage it. */
 export function judge(
   objects: readonly Declared[],
   cluster: MySQLCluster | undefined,
@@ -47,12 +47,15 @@ export function judge(
   };
 }
 
-/** Of one cluster: its agents have 96 MB of memory for all that they do, and are to have a lead to keep. */
+/**
+ * The limit per cluster. An agent has 96 MB of memory for all its work and must stay responsive to remain
+ * leader.
+ */
 export const MOST = 5_000;
 
 /**
- * The oldest have their place, those of the cluster's own namespace before its guests. What is deleted takes
- * none: it is to go from MySQL.
+ * Resources in the cluster's own namespace take priority, then older ones. Deleted resources do not count,
+ * because they must still be dropped.
  */
 function withinLimit(open: readonly Declared[]): {
   readonly kept: readonly Declared[];
@@ -73,13 +76,13 @@ const tooMany = (object: Declared): Outcome =>
     `${object.spec.cluster} has more than ${MOST} accounts and databases, and others come before this one. Delete others, or take another cluster.`,
   );
 
-/** What it made stays in MySQL. Without the field an account goes, and a database stays. */
+/** By default, accounts are dropped and databases are retained. */
 export const stays = (object: Declared): boolean =>
   (object.spec.deletionPolicy ?? (isUser(object) ? "delete" : "retain")) === "retain";
 
 /**
- * A cluster that never had a primary has nothing that could be dropped. One that is deleted takes everything
- * with it, or keeps it.
+ * A cluster that never had a primary has nothing to drop. A cluster that is being deleted either deletes or
+ * retains all of its data.
  */
 const wasServed = (cluster: MySQLCluster | undefined): boolean =>
   cluster !== undefined && cluster.metadata.deletionTimestamp === undefined && hadPrimary(cluster);
@@ -87,7 +90,7 @@ const wasServed = (cluster: MySQLCluster | undefined): boolean =>
 const nameOf = (object: Declared): string =>
   `${object.kind} ${isUser(object) ? accountName(object) : databaseName(object)}`;
 
-/** Who has the name stands first. */
+/** The resource that owns the name is first in each group. */
 function groupedByName(objects: readonly Declared[]): ReadonlyMap<string, readonly Declared[]> {
   const groups = new Map<string, Declared[]>();
   for (const object of objects) {
@@ -100,9 +103,9 @@ function groupedByName(objects: readonly Declared[]): ReadonlyMap<string, readon
 }
 
 /**
- * Two that came at once, past admission, may be of the same second: then the one that is in MySQL comes
- * first, else the one that was seen first. The other must never take its place: MySQL has the account as the
- * first one's, and both would be refused.
+ * Two resources that passed admission concurrently may have the same timestamp. The one that is already Ready
+ * then comes first, otherwise the one seen first. The order must never flip: MySQL records the first as the
+ * owner, so both would be rejected.
  */
 function byAge(a: Declared, b: Declared): number {
   const [made, otherMade] = [a, b].map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? "") || 0);

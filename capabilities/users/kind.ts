@@ -1,4 +1,4 @@
-/** MySQLUsers and MySQLDatabases: things that last, each about a cluster. */
+/** Types and helpers for MySQLUsers and MySQLDatabases, which together are called account resources. */
 import { MYSQLDATABASE_KIND, type MySQLDatabase } from "../../api/kinds/mysqldatabase";
 import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -32,7 +32,7 @@ export const isUser = (object: Declared): object is User => object.kind === MYSQ
 export const isDatabase = (object: Declared): object is Database => object.kind === MYSQLDATABASE_KIND;
 
 /**
- * What is wrong with an object: the webhooks' rules again. `others`: earlier ones of
+ * The webhooks' validation rules, which the controller runs again. `others` holds the earlier resources with
  * the same name in MySQL.
  */
 export interface DeclaredRules {
@@ -44,7 +44,7 @@ export interface DeclaredRules {
   ): readonly Problem[];
 }
 
-/** "retail/api": what is noted in MySQL beside what the object made. */
+/** Returns the owner, such as "retail/api", that is recorded in MySQL with the account or database. */
 export const ownerOf = ({ metadata }: Pick<KubeObject, "metadata">): string =>
   `${metadata.namespace ?? ""}/${metadata.name}`;
 

@@ -1,6 +1,6 @@
 /**
- * One look at all declared users and databases of a cluster: Secrets are made, the leader's agent is told
- * what is wanted, and its answer becomes the objects' status. Called again at any time, it does the same.
+ * Reconciles all MySQLUsers and MySQLDatabases of one cluster: creates their Secrets, sends the desired state
+ * to the leader's agent, and writes its report to their status. The reconcile is idempotent.
  */
 import type { AccountsReport, DeclaredState } from "../../api/wire/accountsReport";
 import { errorText } from "../../api/kinds/errorText";
@@ -33,19 +33,19 @@ import { forgetWithdrawn, isLeftBehind, noteWithdrawn, settledAmong } from "./wi
 export interface LookPorts extends AskPorts {
   readonly kube: Kube;
   readonly rules: DeclaredRules;
-  /** The Secrets of a user, as they are wanted now. */
+  /** Brings a user's Secrets up to date. */
   prepare(user: User, place: ClusterAccess): Promise<Prepared>;
-  /** They need not be looked at for it. */
+  /** Returns true if the user's Secrets are known to be up to date. */
   isPrepared(user: User, place: ClusterAccess): boolean;
-  /** The logins of all are known: every member and proxy learns them before the accounts are made. */
+  /** Gives the logins to every member and proxy, before the accounts are created. */
   prepared(place: ClusterAccess, accounts: readonly Account[]): Promise<void>;
-  /** MySQL has these hashes of the user: a rotation goes on. */
+  /** Records that MySQL has these hashes, which lets a rotation continue. */
   inMysql(user: User, hashes: readonly string[]): void;
-  /** What the primary says of all. */
+  /** Receives the primary's report. */
   reported(report: AccountsReport): void;
-  /** An object as it was stored a moment ago, over that version. */
+  /** Receives an object that has just been written. */
   stored(object: Declared, over: string | undefined): void;
-  /** Whether this correction is told for the first time. */
+  /** Returns true the first time that a drift correction is seen. */
   isNews(object: Declared, at: string): boolean;
 }
 
@@ -56,9 +56,8 @@ export interface Moment {
   readonly now: Date;
 }
 
-/** While the agent works. */
+/** Applies while the agent is still working or a rotation is in progress. */
 const SOON_MS = 1_000;
-/** After an agent has not taken what it was told. */
 const BRIEF_MS = 5_000;
 
 export async function look(ports: LookPorts, moment: Moment): Promise<RunResult | undefined> {
@@ -104,7 +103,7 @@ async function noteReport(ports: LookPorts, moment: Moment, report: AccountsRepo
   const forgotten = await forgetWithdrawn(ports.kube, [namespace, name], [...dropped, ...taken]).catch(
     (error: unknown) => {
       ports.log?.warn({ cluster: name, error: errorText(error) }, "withdrawn accounts: their note stays");
-      return []; // The next look tries again.
+      return []; // The next reconcile retries.
     },
   );
   const told = forgotten.filter(({ owner }) => dropped.some((one) => one.owner === owner));
@@ -114,7 +113,7 @@ async function noteReport(ports: LookPorts, moment: Moment, report: AccountsRepo
   await recordEvents(ports, cluster, [{ reason: "Dropped", message }], now);
 }
 
-/** What is to go from MySQL does not wait for what is made for others. */
+/** Drops accounts without waiting for the Secrets of other users. */
 async function removeFirst(
   ports: LookPorts,
   found: readonly Declared[],
@@ -140,7 +139,7 @@ async function prepareAll(
   return prepared;
 }
 
-/** undefined = there is nothing new to say of it. */
+/** Returns undefined if the status should stay unchanged. */
 function outcomeOfAnswer(
   answer: Answer,
   object: Declared,
@@ -149,7 +148,7 @@ function outcomeOfAnswer(
   const trouble = found.login?.trouble;
   if (trouble && isWanted(object) && !isBearable(trouble, object)) return troubled(object, trouble);
   if ("report" in answer) return outcomeIn(answer.report, object, found);
-  // A failover does not take an account away: only who wants something is told that it waits.
+  // A failover does not affect existing accounts, so only resources with pending changes report the wait.
   return isSettled(object) ? undefined : answer.waits(object);
 }
 
@@ -173,13 +172,12 @@ function comeAgain(answer: Answer, prepared: ReadonlyMap<string, Prepared>): Run
   return logins.some(({ trouble }) => trouble) ? { requeueAfterMs: TROUBLED_MS } : undefined;
 }
 
-/** It was in MySQL as it is written now. */
 const isSettled = ({ metadata, status }: Declared): boolean =>
   status?.phase === "Ready" &&
   status.observedGeneration === metadata.generation &&
   metadata.deletionTimestamp === undefined;
 
-/** Before anything is made for it: one that came while no webhook answered has no finalizer. */
+/** Must run before anything is created. A resource admitted while the webhooks were down has no finalizer. */
 async function hold(ports: LookPorts, object: Declared): Promise<Declared> {
   const { finalizers = [], resourceVersion, deletionTimestamp } = object.metadata;
   if (deletionTimestamp !== undefined || finalizers.includes(FINALIZER)) return object;
@@ -189,7 +187,7 @@ async function hold(ports: LookPorts, object: Declared): Promise<Declared> {
   return stored;
 }
 
-/** undefined = the agent is still at it. */
+/** Returns undefined while the agent is still working on the resource. */
 function outcomeIn(
   { waitsFor }: AccountsReport,
   object: Declared,
@@ -206,7 +204,7 @@ function outcomeIn(
       );
 }
 
-/** By keyOf: to search the answer for each object would take thousands of them seconds. */
+/** Indexes the report by resource key. A linear search would take seconds for thousands of resources. */
 const statesIn = ({ users, databases }: AccountsReport): ReadonlyMap<string, DeclaredState> =>
   new Map([
     ...users.map((state) => [`${MYSQLUSER_KIND} ${state.owner}`, state] as const),
@@ -220,7 +218,7 @@ interface Settled {
   readonly state?: DeclaredState | undefined;
 }
 
-/** What the server has of it is told; nothing is left of one that is deleted: it goes. */
+/** Updates the status, or removes the finalizer of a deleted resource that has been dropped. */
 async function settle(ports: LookPorts, object: Declared, settled: Settled): Promise<void> {
   const { state, login } = settled;
   if (isUser(object) && hasPasswords(state) && login && "record" in login)
@@ -264,7 +262,9 @@ async function tell(ports: LookPorts, object: Declared, { outcome, now, login }:
   if (stored) ports.stored(stored as Declared, resourceVersion);
 }
 
-/** It has changed since, or is gone: the watch brings it, and it is looked at again. */
+/**
+ * Ignores the error if the object was changed or deleted, because the watch will trigger another reconcile.
+ */
 function ignoreOvertaken(error: unknown): undefined {
   if (!(error instanceof KubeError) || ![404, 409].includes(error.status)) throw error;
   return undefined;
