@@ -119,7 +119,12 @@ async function ensureAuthority(context: Context): Promise<Authority> {
   await context.kube.apply(
     secretObject(context, secret.metadata.name, certificateData(next, next.certificate)),
   );
-  return { ...next, isOwn, trusted: next.certificate, renewed: `${secret.metadata.name} (${UNIDENTIFIED})` };
+  return {
+    ...next,
+    isOwn,
+    trusted: next.certificate,
+    renewed: describeRenewal(secret.metadata.name, UNIDENTIFIED),
+  };
 }
 
 interface LeafEnd {
@@ -167,7 +172,12 @@ async function ensureLeaf(context: Context, authority: Authority, leaf: Leaf): P
   if (foreignObject) return { pair, ...stateOf(facts, now), foreignObject };
   const renewed = await issue(authority, { ...leaf, ...validity });
   await replace(context, stored, { pair: renewed, authority });
-  return { pair: renewed, notAfter: validity.notAfter, isGood: true, renewed: `${leaf.secret} (${reason})` };
+  return {
+    pair: renewed,
+    notAfter: validity.notAfter,
+    isGood: true,
+    renewed: describeRenewal(leaf.secret, reason),
+  };
 }
 
 const stateOf = (facts: CertificateFacts | undefined, now: Date): Pick<LeafEnd, "notAfter" | "isGood"> => ({
@@ -175,19 +185,31 @@ const stateOf = (facts: CertificateFacts | undefined, now: Date): Pick<LeafEnd, 
   isGood: facts?.trusted === true && facts.notAfter > now,
 });
 
-type Due = ReturnType<typeof renewalReason> | "asked for";
+type RenewalCause = ReturnType<typeof renewalReason> | "requested";
+
+function describeRenewal(secret: string, cause: RenewalCause = "missing"): string {
+  const explanations = {
+    missing: "it was missing or unreadable",
+    untrusted: "it was not signed by the current CA",
+    expiring: "it was approaching its expiry date",
+    names: "it did not cover all required host names",
+    [UNIDENTIFIED]: "it had no key identifiers",
+    requested: "a rotation was requested",
+  };
+  return `Renewed the certificate in Secret ${secret} because ${explanations[cause]}.`;
+}
 
 function dueOf(
   { cluster, now, secrets, name }: Context,
   leaf: Leaf,
   facts: CertificateFacts | undefined,
-): Due {
+): RenewalCause {
   // The loopback address is optional, because a user-supplied certificate may not have it.
   const wanted = [...leaf.dnsNames, ...leaf.ipAddresses.filter((ip) => ip !== LOOPBACK)];
   const { renewBefore } = cluster.spec.tls;
   const due = renewalReason(facts, wanted, { now, renewBeforeMs: parseDurationMs(renewBefore) });
   const askedFor = askedMs(secrets.get(names.caSecret(name)), "rotateCertificates");
-  return due ?? (facts && askedFor > madeMs(facts) ? "asked for" : undefined);
+  return due ?? (facts && askedFor > madeMs(facts) ? "requested" : undefined);
 }
 
 /**
@@ -221,8 +243,8 @@ async function replace(
 /**
  * Missing key identifiers and rotation requests are no reason to replace a certificate that a user supplied.
  */
-const toRenew = (reason: Due, found: ForeignObject | undefined): Due =>
-  (reason === UNIDENTIFIED || reason === "asked for") && found ? undefined : reason;
+const toRenew = (reason: RenewalCause, found: ForeignObject | undefined): RenewalCause =>
+  (reason === UNIDENTIFIED || reason === "requested") && found ? undefined : reason;
 
 function certificateData(pair: KeyPair, trusted: string): Record<string, string> {
   return { "tls.crt": pair.certificate, "tls.key": pair.key, "ca.crt": trusted };

@@ -24,13 +24,13 @@ export const certificatesReconciler: Reconciler = {
       apiVersion: CERT_MANAGER,
       kinds: ["Certificate"],
       verbs: ["get", "create", "patch", "delete"],
-      why: "asks for the certificate that `spec.tls.issuer` signs; without cert-manager it gives nothing",
+      why: "requests the certificate for `spec.tls.issuer`; has no effect without cert-manager",
     },
     {
       apiVersion: CERT_MANAGER,
       kinds: ["CertificateRequest"],
       verbs: ["get"],
-      why: "reads what the issuer says of it",
+      why: "reports the issuer's progress and errors",
     },
   ],
   podsDependOnIt: true,
@@ -39,10 +39,7 @@ export const certificatesReconciler: Reconciler = {
   conditions: (facts) => [tlsValid(facts)],
   status: ({ observed, cluster }) => ({ tls: observed.tls?.shown ?? cluster.status?.tls }),
   events: ({ observed }) =>
-    (observed.tls?.renewed ?? []).map((secret) => ({
-      reason: "CertificateRenewed",
-      message: `Made a new certificate in Secret ${secret}.`,
-    })),
+    (observed.tls?.renewed ?? []).map((message) => ({ reason: "CertificateRenewed", message })),
 };
 
 /** Runs after the members reconciler, because each member reports whether it uses the admin port. */
@@ -59,18 +56,32 @@ function tlsValid(facts: Facts): Finding {
   const { observed, cluster, now } = facts;
   const { tls: found } = observed;
   if (!found)
-    return { ...bad("TLSValid", "SecretMissing", "The certificates are not made yet."), status: "Unknown" };
+    return {
+      ...bad("TLSValid", "SecretMissing", "The TLS certificates have not been issued yet."),
+      status: "Unknown",
+    };
   const left = found.notAfter.getTime() - now.getTime();
   const until = found.notAfter.toISOString();
-  if (left <= 0) return bad("TLSValid", "Expired", `A certificate ended ${until}.`);
+  if (left <= 0)
+    return bad("TLSValid", "Expired", `One of the cluster's TLS certificates expired at ${until}.`);
   const { renewBefore } = cluster.spec.tls;
   if (left < Math.min(EXPIRING_MS, parseDurationMs(renewBefore) / 4))
-    return bad("TLSValid", "Expiring", `A certificate ends ${until} and was not renewed.`);
-  return shownBy(facts, until) ?? good("TLSValid", `Valid until ${until}, renewed ${renewBefore} before.`);
+    return bad(
+      "TLSValid",
+      "Expiring",
+      `One of the cluster's TLS certificates expires at ${until} and has not been renewed.`,
+    );
+  return (
+    shownBy(facts, until) ??
+    good(
+      "TLSValid",
+      `The certificates are valid until ${until} and are renewed ${renewBefore} before they expire.`,
+    )
+  );
 }
 
 const notGoodFor = (host: string, cluster: string): string =>
-  `It is not good for ${host}, the host in Secret ${names.appSecret(cluster)}: clients there that check names are refused. Ask for one with that name too, or let them connect by a name it has.`;
+  `The certificate is not valid for ${host}, the host in Secret ${names.appSecret(cluster)}, so clients that verify the host name cannot connect. Add that name to the certificate, or connect with a name that it covers.`;
 
 function shownBy({ observed: { certified }, cluster }: Facts, until: string): Finding | undefined {
   if (certified === undefined) return undefined;
@@ -78,12 +89,14 @@ function shownBy({ observed: { certified }, cluster }: Facts, until: string): Fi
     return bad(
       "TLSValid",
       certified.isOfIssuer ? "IssuerFailed" : "SecretInvalid",
-      `${certified.problem} The certificate of before stays, until ${until}.`,
+      `${certified.problem} The previous certificate stays in use and is valid until ${until}.`,
     );
   const { waitsFor, lacks } = certified;
   const said = [
-    ...(waitsFor === undefined ? [] : [`The next certificate waits for ${waitsFor}.`]),
+    ...(waitsFor === undefined ? [] : [`The certificate change is waiting for ${waitsFor}.`]),
     ...(lacks === undefined ? [] : [notGoodFor(lacks, cluster.metadata.name)]),
   ];
-  return said.length === 0 ? undefined : good("TLSValid", [`Valid until ${until}.`, ...said].join(" "));
+  return said.length === 0
+    ? undefined
+    : good("TLSValid", [`The certificates are valid until ${until}.`, ...said].join(" "));
 }

@@ -65,7 +65,7 @@ test("a CA rotation trusts the new CA, signs with it and removes the old one wit
   expect(value("shop-ca", "tls.crt")).toBe(former);
   w.nowMs += 2 * TOLD_MS;
   await runs();
-  expect(w.waits("renew")).toContain("shop-0, shop-1, shop-2 to take up the certificates in the Secrets");
+  expect(w.waits("renew")).toContain("shop-0, shop-1, shop-2 to load the updated certificates");
   takeUp();
   await runs();
   expect(value("shop-ca", "tls.crt")).not.toBe(former);

@@ -29,7 +29,7 @@ export function rotationStep(rotation: Rotation, nowMs: number): RotationStep {
     if (behind !== undefined) return { do: "wait", waitsFor: behind };
     const until = new Date(untilMs).toISOString();
     return nowMs < untilMs
-      ? { do: "wait", waitsFor: `clients, who are told of the next CA until ${until}` }
+      ? { do: "wait", waitsFor: `clients to pick up the new CA certificate (until ${until})` }
       : { do: "sign" };
   }
   if (behind !== undefined) return isDue || hasFormer ? { do: "wait", waitsFor: behind } : { do: "nothing" };

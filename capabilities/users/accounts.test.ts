@@ -16,7 +16,7 @@ beforeEach(() => {
 test("a minimal MySQLUser gets an account, a password and a connection Secret", async () => {
   w.user("api", { grants: [{ scope: "shop_eu.*", preset: "readWrite" }] });
   await w.look();
-  expect(w.said("MySQLUser retail/api")).toBe("Ready: Account api is in MySQL as written here.");
+  expect(w.said("MySQLUser retail/api")).toBe("Ready: Account api exists in MySQL and matches the spec.");
   const { password, "password-hashes": record, ...values } = w.secret("api-mysql");
   const masked = JSON.parse(JSON.stringify(values).replaceAll(password, "…")) as object;
   expect(masked).toMatchInlineSnapshot(`
@@ -73,7 +73,7 @@ describe("a MySQLUser's password", () => {
   test("is read only from a Secret labelled for that MySQLUser", async () => {
     w.user("api", { password: { secretName: "mine" } });
     const waits =
-      "Pending: Waits for Secret mine with label porpoise.dev/user=api: without it no Secret is read.";
+      "Pending: Waiting for Secret mine with the label porpoise.dev/user=api. Create the Secret, or add the label to allow this MySQLUser to read it.";
     for (const labels of [undefined, {}, { [LABEL.user]: "another" }]) {
       if (labels) own(labels);
       await w.look();
@@ -82,7 +82,9 @@ describe("a MySQLUser's password", () => {
     }
     own({ [LABEL.user]: "api" }, { other: "x" });
     await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe("Pending: Secret mine has no password. Add it.");
+    expect(w.said("MySQLUser retail/api")).toBe(
+      'Pending: Key "password" of Secret mine is missing or empty. Store the password there.',
+    );
     own({ [LABEL.user]: "api" });
     await w.look();
     expect(w.said("MySQLUser retail/api")).toContain("Ready");
@@ -123,7 +125,7 @@ describe("a MySQLUser's password", () => {
     expect(w.kube.all("Event")).toMatchObject([
       {
         message:
-          "Has a new password in Secret api-mysql, which was gone; the former one works until 2026-11-22T12:00:00.000Z.",
+          "Secret api-mysql was deleted and has been recreated with a new password. The previous password works until 2026-11-22T12:00:00.000Z.",
       },
     ]);
     w.now = new Date("2026-11-22T12:00:01Z");
@@ -146,7 +148,7 @@ describe("a MySQLUser's password", () => {
     w.user("api");
     await w.look();
     expect(w.said("MySQLUser retail/api")).toBe(
-      "Pending: Secret api-mysql is there already, and not of this MySQLUser. Delete or rename one of them.",
+      "Pending: Secret api-mysql already exists and does not belong to this MySQLUser. Delete or rename one of them.",
     );
     expect(w.kube.find<Secret>("Secret retail/api-mysql")?.data).toBeUndefined();
   });
@@ -157,14 +159,14 @@ describe("a MySQLUser or MySQLDatabase", () => {
     w.kube.objects.delete("MySQLCluster retail/shop");
     w.user("api");
     await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe("Pending: Waits for cluster shop, which does not exist.");
+    expect(w.said("MySQLUser retail/api")).toBe("Pending: Waiting for cluster shop, which does not exist.");
   });
 
   test("waits for a primary", async () => {
     w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
     w.database("shop");
     await w.look();
-    expect(w.said("MySQLDatabase retail/shop")).toBe("Pending: Waits for a primary of shop.");
+    expect(w.said("MySQLDatabase retail/shop")).toBe("Pending: Waiting for cluster shop to have a primary.");
   });
 
   test("waits while its cluster is paused", async () => {
@@ -172,7 +174,7 @@ describe("a MySQLUser or MySQLDatabase", () => {
     w.controller.places.note("retail/shop", { authority: "CA", host: "shop", port: 3306 });
     w.user("api");
     await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe("Pending: Waits for shop to be unpaused.");
+    expect(w.said("MySQLUser retail/api")).toBe("Pending: Waiting for cluster shop to be unpaused.");
   });
 
   test("stays Ready during a failover unless its spec changes", async () => {
@@ -185,13 +187,13 @@ describe("a MySQLUser or MySQLDatabase", () => {
     const stored = w.find("MySQLUser retail/api");
     w.kube.put({ ...stored, metadata: { ...stored.metadata, generation: 2 } });
     await w.look();
-    expect(w.said("MySQLUser retail/api")).toBe("Pending: Waits for a primary of shop.");
+    expect(w.said("MySQLUser retail/api")).toBe("Pending: Waiting for cluster shop to have a primary.");
   });
 
   test("waits until the cluster allows its namespace", async () => {
     w.put("MySQLUser", "api", { cluster: "shop", clusterNamespace: "retail" }, { namespace: "sales" });
     await w.look();
-    expect(w.said("MySQLUser sales/api")).toContain("retail/shop does not admit sales");
+    expect(w.said("MySQLUser sales/api")).toContain("retail/shop does not allow namespace sales");
     expect(w.agents.wantedAccounts).toBeUndefined();
   });
 
@@ -201,7 +203,7 @@ describe("a MySQLUser or MySQLDatabase", () => {
     w.user("api");
     await w.look();
     expect(w.said("MySQLUser retail/api")).toBe(
-      "Pending: Waits for the agent of shop-0 to be renewed: it is of an earlier release.",
+      "Pending: Waiting for the agent of shop-0 to be updated to a release that supports account management.",
     );
   });
 
@@ -209,7 +211,7 @@ describe("a MySQLUser or MySQLDatabase", () => {
     w.agents.accounts = () => Promise.reject(new Error("this member does not lead"));
     w.user("api");
     await w.look();
-    expect(w.said("MySQLUser retail/api")).toContain("Waits for the agent of shop-0");
+    expect(w.said("MySQLUser retail/api")).toContain("Waiting for the agent of shop-0");
     expect(await w.controller.look("retail/shop")).toEqual({ requeueAfterMs: 5_000 });
   });
 
@@ -240,13 +242,13 @@ describe("deleting a MySQLUser or MySQLDatabase", () => {
     w.user("api", {}, deleted);
     await w.look();
     expect(w.said("MySQLUser retail/api")).toBe(
-      "Deleting: Waits for a primary of shop. To let the object go at once and leave MySQL as it is, set spec.deletionPolicy: retain.",
+      "Deleting: Waiting for cluster shop to have a primary. To delete this resource immediately without changing MySQL, set spec.deletionPolicy: retain.",
     );
   });
 
   test.each<{ what: string; before: () => void }>([
     { what: "there is no cluster", before: () => w.kube.objects.delete("MySQLCluster retail/shop") },
-    { what: "the cluster is deleted, too", before: () => w.kube.put(sample({}, deleted)) },
+    { what: "the cluster is also being deleted", before: () => w.kube.put(sample({}, deleted)) },
     { what: "the cluster never had a primary", before: () => w.kube.put(sample()) },
   ])("completes immediately if $what", async ({ before }) => {
     before();
@@ -286,7 +288,7 @@ describe("deleting a MySQLUser or MySQLDatabase", () => {
 test("ensure: absent drops the account and keeps the MySQLUser", async () => {
   w.user("api", { ensure: "absent" });
   await w.look();
-  expect(w.said("MySQLUser retail/api")).toBe("Ready: Account api is not in MySQL.");
+  expect(w.said("MySQLUser retail/api")).toBe("Ready: Account api does not exist in MySQL.");
 });
 
 test("sends 500 users to the agent in one document", async () => {

@@ -36,7 +36,8 @@ export async function ask(ports: AskPorts, asked: Asked): Promise<Answer> {
   const { open, place, isPaused } = asked;
   const name = open[0]?.spec.cluster ?? "";
   const { leader } = place ?? {};
-  if (!place || !leader) return waits(isPaused ? `${name} to be unpaused` : `a primary of ${name}`);
+  if (!place || !leader)
+    return waits(isPaused ? `cluster ${name} to be unpaused` : `cluster ${name} to have a primary`);
   const { policy, logins, behindRouter, withdrawn = [] } = place;
   const users = [...wantedUsers(asked), ...withdrawnUsers(withdrawn, asked.objects)];
   const databases = open.filter(isDatabase).map(wantedDatabase);
@@ -71,9 +72,12 @@ async function put({ agents, log }: AskPorts, leader: Leader, content: Content):
     return { report: await agents.putAccounts(address, credentials, wanted) };
   } catch (error) {
     if (error instanceof OldAgent)
-      return waits(`the agent of ${name} to be renewed: it is of an earlier release`);
-    log?.warn({ agent: name, error: errorText(error) }, "declared accounts not told");
-    const what = `the agent of ${name}, which does not take them now: ${errorText(error)}`;
+      return waits(`the agent of ${name} to be updated to a release that supports account management`);
+    log?.warn(
+      { agent: name, error: errorText(error) },
+      "failed to send the declared accounts and databases to the agent",
+    );
+    const what = `the agent of ${name} to accept the change: ${errorText(error)}`;
     return { ...waits(what), isBrief: true };
   }
 }
@@ -96,10 +100,10 @@ const isWhole = ({ spec }: User, { subject }: Login): boolean =>
   spec.clientCertificate !== true || subject !== undefined;
 
 const waits = (what: string): Extract<Answer, { waits: unknown }> => ({
-  waits: (object) => waiting(object, "ClusterUnavailable", `Waits for ${what}.${wayOut(object)}`),
+  waits: (object) => waiting(object, "ClusterUnavailable", `Waiting for ${what}.${wayOut(object)}`),
 });
 
 export const wayOut = (object: Declared): string =>
   object.metadata.deletionTimestamp === undefined
     ? ""
-    : " To let the object go at once and leave MySQL as it is, set spec.deletionPolicy: retain.";
+    : " To delete this resource immediately without changing MySQL, set spec.deletionPolicy: retain.";

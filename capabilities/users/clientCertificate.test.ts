@@ -102,7 +102,7 @@ test("deletes an unused client Secret, but keeps and reports an unrelated one", 
   kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name: "api-client", namespace: "retail" } });
   expect(await prepare(user("api", false))).toBeUndefined();
   expect(await prepare()).toBe(
-    "Secret api-client is there already, and not of this MySQLUser. Delete or rename one of them.",
+    "Secret api-client already exists and does not belong to this MySQLUser. Delete or rename one of them.",
   );
   expect(kube.find(CLIENT)).toBeDefined();
 });
@@ -111,6 +111,6 @@ test("reports a CA Secret without a private key", async () => {
   const stored = kube.find<Secret>("Secret retail/shop-ca")!;
   kube.put({ ...stored, data: encoded({ "tls.crt": authority.certificate }) } as Secret);
   expect(await prepare()).toBe(
-    "Waits for Secret shop-ca with tls.crt and tls.key: the cluster's CA signs client certificates.",
+    "Waiting for Secret shop-ca to contain tls.crt and tls.key, which are needed to sign the client certificate.",
   );
 });

@@ -49,7 +49,7 @@ export async function prepareCertificate(
   }
   const stored = await read(kube, user, name);
   if (stored && !isOurs(stored, user))
-    return `Secret ${name} is there already, and not of this MySQLUser. Delete or rename one of them.`;
+    return `Secret ${name} already exists and does not belong to this MySQLUser. Delete or rename one of them.`;
   const signer = await readSigner(kube, user);
   return typeof signer === "string" ? signer : keep(around, { user, name, stored }, signer);
 }
@@ -87,7 +87,7 @@ async function readSigner(kube: SecretsKube, user: User): Promise<KeyPair | stri
   const secret = await kube.get<Secret>(ref);
   const pair = { certificate: valueOf(secret, "tls.crt"), key: valueOf(secret, "tls.key") };
   if (pair.certificate !== "" && pair.key !== "") return pair;
-  return `Waits for Secret ${name} with tls.crt and tls.key: the cluster's CA signs client certificates.`;
+  return `Waiting for Secret ${name} to contain tls.crt and tls.key, which are needed to sign the client certificate.`;
 }
 
 async function remove(kube: SecretsKube, user: User): Promise<void> {

@@ -21,9 +21,13 @@ const user = (name: string, { second = 0, phase }: { second?: number; phase?: st
   }) as Declared;
 
 test.each<{ what: string; seen: readonly Declared[]; owner: string }>([
-  { what: "the older one", seen: [user("a", { second: 1 }), user("b")], owner: "b" },
-  { what: "of one second the one that was seen first", seen: [user("b"), user("a")], owner: "b" },
-  { what: "the one that is in MySQL", seen: [user("a"), user("b", { phase: "Ready" })], owner: "b" },
+  { what: "the older resource", seen: [user("a", { second: 1 }), user("b")], owner: "b" },
+  { what: "the first seen of two equally old resources", seen: [user("b"), user("a")], owner: "b" },
+  {
+    what: "the resource that is already Ready",
+    seen: [user("a"), user("b", { phase: "Ready" })],
+    owner: "b",
+  },
 ])("$what owns a contested account", ({ seen, owner }) => {
   const { open, told, done } = judge(seen, sample(), rules);
   expect(open.map(({ metadata }) => metadata.name)).toEqual([owner]);
@@ -40,7 +44,7 @@ test("rejects resources beyond the limit of 5,000 without displacing existing on
   expect(told.map(([one, { message }]) => [one.metadata.name, message])).toEqual([
     [
       "late",
-      "shop has more than 5000 accounts and databases, and others come before this one. Delete others, or take another cluster.",
+      "Cluster shop has reached its limit of 5000 MySQLUsers and MySQLDatabases. Delete some of them, or use another cluster.",
     ],
   ]);
 });

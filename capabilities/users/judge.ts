@@ -73,7 +73,7 @@ const isGuest = (object: Declared): number =>
 const tooMany = (object: Declared): Outcome =>
   refused(
     object,
-    `${object.spec.cluster} has more than ${MOST} accounts and databases, and others come before this one. Delete others, or take another cluster.`,
+    `Cluster ${object.spec.cluster} has reached its limit of ${MOST} MySQLUsers and MySQLDatabases. Delete some of them, or use another cluster.`,
   );
 
 /** By default, accounts are dropped and databases are retained. */
@@ -121,7 +121,7 @@ function whyNot(
 ): Outcome | undefined {
   const { cluster: name } = object.spec;
   if (cluster === undefined)
-    return waiting(object, "ClusterMissing", `Waits for cluster ${name}, which does not exist.`);
+    return waiting(object, "ClusterMissing", `Waiting for cluster ${name}, which does not exist.`);
   const foreign = notAdmitted(object, cluster);
   if (foreign) return waiting(object, "NotAdmitted", formatProblem(foreign));
   const problems = isUser(object)

@@ -16,16 +16,16 @@ export const RIGHTS: readonly Right[] = [
     apiVersion: API_VERSION,
     kinds: [MYSQLUSER_KIND, MYSQLDATABASE_KIND],
     verbs: ["list", "watch", "patch"],
-    why: "creates the accounts and databases that they declare; releases deleted ones",
+    why: "creates the declared accounts and databases, and removes the finalizers of deleted resources",
   },
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLUSER_KIND, MYSQLDATABASE_KIND],
     part: "status",
     verbs: ["patch"],
-    why: "reports their state",
+    why: "reports the status of accounts and databases",
   },
-  { apiVersion: "v1", kinds: ["Secret"], verbs: KEEP, why: "keeps the password of each MySQLUser" },
+  { apiVersion: "v1", kinds: ["Secret"], verbs: KEEP, why: "stores the password of each MySQLUser" },
 ];
 
 export const isUser = (object: Declared): object is User => object.kind === MYSQLUSER_KIND;

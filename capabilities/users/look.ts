@@ -102,14 +102,17 @@ async function noteReport(ports: LookPorts, moment: Moment, report: AccountsRepo
   const { namespace = "", name } = cluster.metadata;
   const forgotten = await forgetWithdrawn(ports.kube, [namespace, name], [...dropped, ...taken]).catch(
     (error: unknown) => {
-      ports.log?.warn({ cluster: name, error: errorText(error) }, "withdrawn accounts: their note stays");
+      ports.log?.warn(
+        { cluster: name, error: errorText(error) },
+        "failed to clear completed account drops from the system Secret",
+      );
       return []; // The next reconcile retries.
     },
   );
   const told = forgotten.filter(({ owner }) => dropped.some((one) => one.owner === owner));
   if (told.length === 0) return;
   const who = told.map((one) => `${one.name} (MySQLUser ${one.owner})`).join(", ");
-  const message = `Accounts whose objects were deleted while the cluster was away are not in MySQL any more: ${who}.`;
+  const message = `Dropped the accounts of MySQLUsers that were deleted while the cluster did not exist: ${who}.`;
   await recordEvents(ports, cluster, [{ reason: "Dropped", message }], now);
 }
 
@@ -200,7 +203,7 @@ function outcomeIn(
     : waiting(
         object,
         "ClusterUnavailable",
-        `The primary cannot carry it out now: ${waitsFor}.${wayOut(object)}`,
+        `The primary cannot apply this change yet: ${waitsFor}.${wayOut(object)}`,
       );
 }
 
@@ -225,7 +228,12 @@ async function settle(ports: LookPorts, object: Declared, settled: Settled): Pro
     ports.inMysql(object, login.record.hashes);
   const { corrected } = state ?? {};
   if (corrected && ports.isNews(object, corrected.at))
-    await event(ports, object, "Reverted", `Was changed in MySQL by hand: ${corrected.what}.`);
+    await event(
+      ports,
+      object,
+      "Reverted",
+      `Reverted a manual change in MySQL to match the spec: ${corrected.what}.`,
+    );
   const isGone = object.metadata.deletionTimestamp !== undefined && state?.state === "absent";
   await (isGone ? letGo(ports, object, state.why) : tell(ports, object, settled));
 }
@@ -235,13 +243,13 @@ const hasPasswords = (state: DeclaredState | undefined): boolean =>
 
 const tellLeftBehind = (ports: LookPorts, user: User): Promise<void> => {
   const { cluster } = user.spec;
-  const message = `${accountName(user)} stays in the volumes of ${cluster}: Secret ${names.systemSecret(cluster)} is your own, and notes no account. Drop it when the cluster is back.`;
+  const message = `Account ${accountName(user)} remains on the retained volumes of cluster ${cluster}. Its deletion cannot be recorded because Secret ${names.systemSecret(cluster)} is not managed by Porpoise. Drop the account manually after recreating the cluster.`;
   return event(ports, user, "Refused", message);
 };
 
 async function letGo(ports: LookPorts, object: Declared, why = ""): Promise<void> {
   await release(ports, object);
-  const what = `${object.status?.name ?? object.metadata.name} is not in MySQL any more.`;
+  const what = `${isUser(object) ? "Account" : "Database"} ${object.status?.name ?? object.metadata.name} no longer exists in MySQL.`;
   await event(ports, object, "Dropped", `${what} ${why}`.trim());
 }
 
