@@ -1,6 +1,6 @@
 /**
- * Looks after the declared users and databases of all clusters, one cluster at a time: a watch says that
- * something has changed, a sweep looks at all of them, for MySQL changes without an event.
+ * Reconciles MySQLUsers and MySQLDatabases, with one queue entry per cluster. Watches trigger reconciles, and
+ * a periodic resync catches changes made directly in MySQL, which produce no event.
  */
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import { errorText } from "../../api/kinds/errorText";
@@ -33,15 +33,15 @@ import { connectionSecret, prepare, type Prepared } from "./secrets";
 import { ToldAgents } from "./tellPasswords";
 import { pauseMs, troubleOf, type Trouble } from "./trouble";
 
-/** What fails comes again after 2 s, then later and later, at most 5 min. */
+/** Failed reconciles are retried with exponential backoff, from 2 s up to 5 min. */
 const QUEUE = { parallel: 4, ofNamespace: 2, baseMs: 2_000, maxMs: 300_000 } as const;
 /**
- * Whoever applies hundreds one after the other would have all of them compared for each, in the controller
- * and in MySQL. So after a look comes a pause of some times its length, at most so long; what came meanwhile
- * is looked at together.
+ * Each reconcile is followed by a pause of `times` its duration, up to `maxMs`, so that changes are batched.
+ * Otherwise, applying hundreds of resources in a row would compare all of them for each one, both in the
+ * controller and in MySQL.
  */
 const PAUSE = { times: 5, maxMs: 1_000 } as const;
-/** Secrets are read again after so long, also when no watch says that they have changed. */
+/** Secrets are read again after this long, even without a watch event. */
 const TRUST_MS = 600_000;
 
 export interface DeclaredPorts {
@@ -50,16 +50,16 @@ export interface DeclaredPorts {
   readonly log?: Log;
   readonly settings: Pick<Settings, "clusterDomain">;
   readonly rules: DeclaredRules;
-  /** undefined = there is none of this name, or Porpoise does not look after it. */
+  /** Returns undefined if the cluster does not exist or Porpoise does not manage it. */
   readCluster(namespace: string, name: string): Promise<MySQLCluster | undefined>;
   now(): Date;
 }
 
 interface UserState {
-  /** UID of its object. */
+  /** The UID of the MySQLUser. */
   readonly uid: string | undefined;
   readonly inputs: string;
-  /** How often in a row Kubernetes did not do what it needs. */
+  /** The number of consecutive Kubernetes API failures for this user. */
   readonly failures: number;
   readonly untilMs: number;
   readonly prepared: Prepared;
@@ -76,16 +76,16 @@ export class DeclaredObjects {
   private readonly book = new DeclaredBook();
   private readonly queue: WorkQueue;
   private readonly isNews = newsOf();
-  /** Of Secrets that a MySQLUser uses, as a watch had them last. */
+  /** The latest known resource version of each Secret that a MySQLUser uses. */
   private readonly versions = new Map<string, string>();
   private readonly known = new Map<string, UserState>();
-  /** Hashes that MySQL has, by user. */
+  /** The password hashes that MySQL has, by user. */
   private readonly inMysql = new Map<string, ReadonlySet<string>>();
-  /** When the last correction of each object was that was told. */
+  /** The time of the last reported drift correction, by resource. */
   private readonly corrections = new Map<string, string>();
-  /** Clusters that want more than their objects say. */
+  /** Clusters with account settings of their own, which are reconciled even without resources. */
   private readonly asked = new Set<string>();
-  /** When the pause after each cluster's last look is over, by performance.now(). */
+  /** When the pause after each cluster's last reconcile ends, by performance.now(). */
   private readonly pauses = new Map<string, number>();
   private readonly startedAt: string;
   private readonly told: ToldAgents;
@@ -101,7 +101,7 @@ export class DeclaredObjects {
     this.queue = new WorkQueue({ run: (key) => this.lookInTurn(key), failed }, QUEUE);
   }
 
-  /** What is watched, and what is kept of it. */
+  /** The watched kinds, trimmed to the fields that are needed. */
   readonly kinds: readonly Query[] = [MYSQLUSER_KIND, MYSQLDATABASE_KIND].map((kind) => ({
     apiVersion: API_VERSION,
     kind,
@@ -113,29 +113,29 @@ export class DeclaredObjects {
     trim: labelledOnly,
   };
 
-  /** A watch brought it, or a list. */
+  /** Handles an object from a watch or a list. */
   note(object: KubeObject): void {
     if (object.kind === "Secret") return this.noteSecret(object);
     this.book.note(object as Declared);
     if (this.isNews(object)) this.wake(clusterKeyOf(object as Declared));
   }
 
-  /** It is not there any more. */
+  /** Handles a deleted object. */
   gone(object: KubeObject): void {
     if (object.kind === "Secret") return this.noteSecret(object, true);
     this.book.forget(object as Declared);
     this.known.delete(keyOf(object));
     this.corrections.delete(keyOf(object));
     this.inMysql.delete(keyOf(object));
-    // Another object may have waited for the name.
+    // Another resource may be waiting for the same MySQL name.
     this.wake(clusterKeyOf(object as Declared));
   }
 
-  /** @returns no cluster: those whose accounts are looked at have a queue here */
+  /** Returns no clusters for the main queue, because accounts have their own. */
   async sweep(): Promise<readonly string[]> {
     for (const query of this.kinds) {
       const all = await this.ports.kube.list<Declared>(query).catch((error: unknown) => {
-        // An installation without the kind, or without the right to it: everything else goes on.
+        // A missing CRD or permission must not stop the rest of the controller.
         if (isAbsentKind(error) || isRefusal(error)) return [];
         throw error;
       });
@@ -146,7 +146,7 @@ export class DeclaredObjects {
     return [];
   }
 
-  /** Begins nothing more. @returns settled when what runs has ended */
+  /** Stops the queue, and resolves when the running reconciles have finished. */
   stop(): Promise<void> {
     return this.queue.stop();
   }
@@ -163,7 +163,7 @@ export class DeclaredObjects {
     }
   }
 
-  /** One look at one cluster's. */
+  /** Reconciles the accounts and databases of the cluster with this "namespace/name" key. */
   async look(key: string): Promise<RunResult | undefined> {
     const objects = this.book.of(key);
     const place = this.places.get(key);
@@ -197,7 +197,7 @@ export class DeclaredObjects {
     return look(own, moment);
   }
 
-  /** Something is wanted besides the objects; or was before, and the primary has to learn that it is over. */
+  /** True if the cluster has account settings, or has just lost them and the primary must learn that. */
   private isAsked(key: string, place: ClusterAccess | undefined): boolean {
     const was = this.asked.delete(key);
     const is = asksItself(place);
@@ -220,7 +220,7 @@ export class DeclaredObjects {
     if (user) this.wake(clusterKeyOf(user));
   }
 
-  /** Until something that it depends on has changed. */
+  /** Returns the cached result unless it has expired or its inputs have changed. */
   private remembered(wanted: UserTask): Prepared | undefined {
     const known = this.known.get(keyOf(wanted.user));
     if (!known || this.ports.now().getTime() >= known.untilMs) return undefined;
@@ -234,10 +234,11 @@ export class DeclaredObjects {
     const { user } = wanted;
     const before = this.known.get(keyOf(user));
     const seen = this.versionsOf(user);
-    // What is written here is no news; what a person changes meanwhile is: that version is not among these.
+    // Record the controller's own writes so that they do not invalidate the cache. A user's concurrent edit
+    // has a different version and does invalidate it.
     const wrote = ({ metadata: { namespace, name, resourceVersion = "" } }: KubeObject): void => {
       const key = `${namespace}/${name}`;
-      // Otherwise a watch was quicker, perhaps with a later one.
+      // If the versions differ, the watch has already delivered this write or a later one.
       if ((this.versions.get(key) ?? "") === seen.get(name)) this.versions.set(key, resourceVersion);
       seen.set(name, resourceVersion);
     };
@@ -255,7 +256,7 @@ export class DeclaredObjects {
     return prepared;
   }
 
-  /** Of its Secrets, by name; "" = there is none, or it is labelled for nobody. */
+  /** Returns the versions of the user's Secrets by name, with "" for one that is missing or unlabelled. */
   private versionsOf(user: User): Map<string, string> {
     const names = [connectionSecret(user), clientSecret(user), user.spec.password?.secretName ?? ""];
     const { namespace } = user.metadata;
@@ -294,19 +295,19 @@ export class DeclaredObjects {
       ...this.formerOf(user),
     };
     return prepare({ ...around, isNew }, user).catch((error: unknown) => {
-      // It was there all the same, or somebody was quicker.
+      // The Secret existed after all, or was written concurrently.
       if (!(error instanceof KubeError) || error.status !== 409) throw error;
       return prepare({ ...around, isNew: false }, user);
     });
   }
 
-  /** Hashes of passwords that let it in everywhere. */
+  /** Returns the hashes of the passwords that both MySQL and all proxies accept. */
   private knownInMysql(user: User): ReadonlySet<string> {
     const hashes = [...(this.inMysql.get(keyOf(user)) ?? [])];
     return new Set(hashes.filter((hash) => this.proxies.isShown(clusterKeyOf(user), hash)));
   }
 
-  /** The passwords that its account had when its Secret was last there. */
+  /** Returns the password record last seen in the user's Secret. */
   private formerOf(user: User): { readonly former?: PasswordRecord } {
     const known = this.known.get(keyOf(user));
     return known && known.uid === user.metadata.uid && "record" in known.prepared
@@ -323,11 +324,11 @@ export class DeclaredObjects {
   }
 }
 
-/** Its account keeps the passwords that it has, and follows in all else. */
+/** After a failure, the account keeps its passwords while the rest of its spec is still applied. */
 const inTrouble = (before: Prepared | undefined, trouble: Trouble): Prepared =>
   before && "record" in before ? { ...before, trouble } : { ...trouble, trouble };
 
-/** When time alone makes it another. */
+/** Returns when an overlap ends or a renewal is due, whichever comes first. */
 function changesMs(prepared: Prepared): number {
   if (!("record" in prepared)) return Infinity;
   return Math.min(Date.parse(prepared.record.until ?? "") || Infinity, prepared.dueMs ?? Infinity);

@@ -1,4 +1,4 @@
-/** What is told of an object, as its status. Pure; time is an argument. */
+/** Builds the status of a MySQLUser or MySQLDatabase. */
 import type { DeclaredState } from "../../api/wire/accountsReport";
 import { GOOD, setCondition, type Condition, type Reason } from "../../api/kinds/conditions";
 import { databaseName } from "../../api/kinds/mysqldatabase";
@@ -11,25 +11,25 @@ import type { Trouble } from "./trouble";
 
 export interface Outcome {
   readonly phase: "Pending" | "Ready" | "Failed" | "Deleting";
-  /** Of condition Ready; GOOD = it is. */
+  /** The reason of the Ready condition. */
   readonly reason: Reason;
   readonly message: string;
-  /** A person has to do something. */
+  /** Set if the user must intervene. */
   readonly isStuck?: true;
   readonly hosts?: readonly string[];
 }
 
-/** The schema's bound. */
+/** The limit in the CRD schema. */
 const MESSAGE_MAX = 4_000;
 
-/** It waits for something that comes about by itself, or is somebody else's to do. */
+/** Use this when the blocker resolves automatically or lies outside this resource. */
 export const waiting = (object: Declared, reason: Reason, message: string): Outcome => ({
   phase: object.metadata.deletionTimestamp === undefined ? "Pending" : "Deleting",
   reason,
   message,
 });
 
-/** In MySQL's or the rules' words. */
+/** `message` comes from MySQL or from the validation rules. */
 export const refused = (object: Declared, message: string): Outcome => ({
   phase: object.metadata.deletionTimestamp === undefined ? "Failed" : "Deleting",
   reason: "Refused",
@@ -37,13 +37,12 @@ export const refused = (object: Declared, message: string): Outcome => ({
   isStuck: true,
 });
 
-/** Kubernetes does not do what it needs; a refusal is for a person to mend. */
+/** An API request that Kubernetes rejected needs the user's intervention. Other failures are only retried. */
 export const troubled = (object: Declared, { reason, message }: Trouble): Outcome => ({
   ...waiting(object, reason, message),
   ...(reason !== "Unreachable" && { isStuck: true }),
 });
 
-/** What the server has of it. */
 export function outcomeOf(object: Declared, state: DeclaredState): Outcome {
   const { why, hosts = [] } = state;
   if (state.state === "refused") return { ...refused(object, why ?? "MySQL refuses it."), hosts };

@@ -1,4 +1,7 @@
-/** The Secrets that Porpoise makes for a MySQLUser: they go with it, unless its account stays in MySQL. */
+/**
+ * Reads and writes the Secrets that Porpoise creates for a MySQLUser. They are deleted with it, unless its
+ * account is retained.
+ */
 import { LABEL, MANAGER } from "../../api/kinds/labels";
 import { API_VERSION } from "../../api/kinds/names";
 import type { KubeObject, Ref, Secret } from "../../kube/objects";
@@ -8,10 +11,7 @@ import { userLabel } from "./userLabel";
 
 export type SecretsKube = Pick<Kube, "get" | "create" | "patch" | "delete">;
 
-/**
- * The same, and `wrote` learns the version of what is written: the watch tells of it later, and that is no
- * news then.
- */
+/** Wraps the client to report every write, so that the caller can ignore the resulting watch event. */
 export const remembering = (kube: Kube, wrote: (stored: KubeObject) => void): SecretsKube => ({
   get: (ref) => kube.get(ref),
   delete: (ref, uid) => kube.delete(ref, uid),
@@ -39,7 +39,7 @@ export interface Target {
   readonly stored: Secret | undefined;
 }
 
-/** Makes it so; nothing is sent where it is. */
+/** Creates or updates the Secret. Sends no request if it is up to date. */
 export async function write(
   kube: SecretsKube,
   { user, name, stored }: Target,
@@ -60,7 +60,7 @@ export async function write(
     const type = "tls.key" in encoded ? "kubernetes.io/tls" : "Opaque";
     const metadata = { name, namespace, labels, ownerReferences: [owner] };
     const made = { apiVersion: "v1", kind: "Secret", metadata, type, data: encoded };
-    // Somebody else has made one meanwhile: the next look reads it.
+    // The Secret was created concurrently. The retry reads it.
     if (!(await kube.create(made))) throw new KubeError(409, `create Secret ${name}`, "it is there already");
     return;
   }
@@ -76,7 +76,7 @@ export async function write(
   });
 }
 
-/** The account stays in MySQL, and so does what one logs in with. */
+/** Removes the owner references, so that a retained account keeps its credentials. */
 export async function releaseSecret(kube: SecretsKube, user: User, secret: string): Promise<void> {
   const stored = await read(kube, user, secret);
   if (!stored || !isOurs(stored, user)) return;

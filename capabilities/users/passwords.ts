@@ -1,23 +1,26 @@
 /**
- * Which hashes an account has in MySQL. They are kept beside the password, in its Secret: made once, they
- * stay the same, and the agent can compare them. An account has two passwords at most. Pure but for the salt
- * of a new hash, and what is remembered to save work.
+ * Tracks the password hashes of an account, which has at most two passwords. The hashes are stored in its
+ * Secret so that they stay the same and the agent can compare them. These functions are pure except for the
+ * salt of a new hash and a verification cache.
  */
 import { createHash } from "node:crypto";
 import { isHashOf, passwordHash } from "../../api/mysql/passwordHash";
 
 export interface PasswordRecord {
-  /** Of the password, and of a second one that works as well. */
+  /** The hash of the current password, and optionally of a second one that also works. */
   readonly hashes: readonly string[];
-  /** RFC 3339. */
+  /** When the password last changed (RFC 3339). */
   readonly changedAt: string;
-  /** RFC 3339; until then the second one works. Absent = as long as the first. */
+  /** When the second password stops working (RFC 3339). If unset, it lasts as long as the first. */
   readonly until?: string;
-  /** The second one is the next password: nobody is told it before MySQL knows it. */
+  /** Set if the second password is the next one, which is not published until MySQL accepts it. */
   readonly next?: true;
 }
 
-/** Which password a hash is of, as a digest of both: to hash one takes 10 ms, and hundreds come at once. */
+/**
+ * Caches verified pairs as a digest of hash and password. Hashing takes 10 ms, and hundreds may arrive
+ * together.
+ */
 const known = new Map<string, string>();
 const KNOWN_MAX = 20_000;
 
@@ -39,11 +42,10 @@ function belongs(hash: string, password: string): boolean {
   return true;
 }
 
-/** Whether the account has it in MySQL. */
 export const isKnownTo = (record: PasswordRecord | undefined, password: string): boolean =>
   record?.hashes.some((hash) => belongs(hash, password)) === true;
 
-/** The passwords among these that have a hash, by it. */
+/** Maps each of the record's hashes to the matching candidate password, if there is one. */
 export const passwordsOf = (
   { hashes }: PasswordRecord,
   passwords: readonly (string | undefined)[],
@@ -55,7 +57,7 @@ export const passwordsOf = (
     }),
   );
 
-/** What is kept of it, for this password. @returns the record as it was, where it says so already */
+/** Returns the record for this password, which is `before` itself if nothing has changed. */
 export function recordOf(
   password: string,
   before: PasswordRecord | undefined,
@@ -67,10 +69,10 @@ export function recordOf(
     return isOver ? { hashes: [current], changedAt: before.changedAt } : before;
   }
   const changedAt = now.toISOString();
-  // Of one that is in MySQL already, as the second one.
+  // Reuse the hash if MySQL already has this password as the second one.
   const hash = second !== undefined && belongs(second, password) ? second : newHash(password);
-  // Files and echo leave a line break, which a shell's $(…) drops again: both work. Then there is no room for
-  // a former one.
+  // Files and echo add a line break that a shell's $(…) removes, so both forms must work. That leaves no slot
+  // for the previous password.
   const bare = password.trim();
   if (bare !== "" && bare !== password) return { hashes: [hash, newHash(bare)], changedAt };
   if (before === undefined || overlapMs === 0) return { hashes: [hash], changedAt };
@@ -78,19 +80,19 @@ export function recordOf(
   return { hashes: [hash, current], changedAt, until };
 }
 
-/** An account's Secret as it is found. */
+/** The password-related contents of an account's Secret. */
 export interface FoundPassword {
-  /** What the password is to be, in the words of whoever may say so. */
+  /** The desired password, from the user's own Secret or the `password` key. */
   readonly wanted: string;
-  /** What the addresses beside it have: an edit changes one key. */
+  /** The password in the connection URLs. It is still the old one after a user edits the `password` key. */
   readonly addressed: string | undefined;
   readonly next: string | undefined;
   readonly record: PasswordRecord | undefined;
 }
 
 /**
- * What was edited becomes the next password, and the Secret has the present one again until MySQL knows the
- * other: no application reads one that does not work yet.
+ * Stages an edited password as the next one. The Secret reverts to the current password until MySQL accepts
+ * the new one, so that no application reads a password that does not work yet.
  */
 export function withEdit(
   found: FoundPassword,
@@ -109,41 +111,41 @@ export function withEdit(
   return { password: addressed, next: wanted, record: staged };
 }
 
-/** It is an edit, and what was there before is known. */
+/** True if the password was edited and the previous one is known. */
 function mayWait({ wanted, addressed = "", record }: FoundPassword): boolean {
   const [current = "", second = ""] = record?.hashes ?? [];
   if (belongs(current, wanted) || !belongs(current, addressed)) return false;
   const isInMysql = record?.next !== true && belongs(second, wanted);
-  // One that ends in a line break takes both places in MySQL, and has to come at once.
+  // A password with a trailing line break needs both slots in MySQL, so it cannot be staged.
   return !isInMysql && wanted.trim() === wanted;
 }
 
-/** All that let a client in now, or will in a moment: one or two. */
+/** Returns the one or two passwords that work now or are about to. */
 export const passwordsIn = (password: string, next?: string): readonly string[] => [
   ...new Set([password, next ?? password.trim()]),
 ];
 
 export interface Login {
   readonly password: string;
-  /** What it is about to be replaced by. */
+  /** The password that is about to replace the current one. */
   readonly next?: string;
   readonly record: PasswordRecord;
 }
 
 export interface Rotation {
   readonly now: Date;
-  /** Infinity = until the next change. */
+  /** How long the previous password keeps working. Infinity means until the next change. */
   readonly overlapMs: number;
-  /** Its time has come, or somebody asked for it. */
+  /** True if the rotation interval has passed or a rotation was requested. */
   readonly isDue: boolean;
-  /** MySQL takes the next one. */
+  /** True if MySQL accepts the next password. */
   readonly isKnown: boolean;
   readonly makePassword: () => string;
 }
 
 /**
- * The next step of a rotation, if there is one to take. First MySQL learns the next password, then the Secret
- * has it: whoever reads it at any moment gets in, and so does whoever read it before.
+ * Takes the next step of a rotation, if any. MySQL learns the new password before the Secret publishes it, so
+ * clients can log in whenever they read the Secret.
  */
 export function rotate(login: Login, { now, overlapMs, isDue, isKnown, makePassword }: Rotation): Login {
   const { password, next, record } = login;
@@ -160,7 +162,7 @@ export function rotate(login: Login, { now, overlapMs, isDue, isKnown, makePassw
   return { password, next: made, record: { hashes, changedAt: record.changedAt, next: true } };
 }
 
-/** As it is stored; undefined = nothing of ours. */
+/** Returns undefined if the text is not a valid record. */
 export function parseRecord(text: string): PasswordRecord | undefined {
   try {
     const record = JSON.parse(text) as PasswordRecord | null;

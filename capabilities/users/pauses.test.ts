@@ -1,4 +1,4 @@
-/** Objects that come one after the other are looked at together, and none is forgotten. */
+/** Resources that arrive in quick succession are reconciled together, and none is missed. */
 import { expect, test } from "vitest";
 import { FakeAgents, FakeKube, sample, settings } from "../../testkit/controller/fakes";
 import { LEADER } from "../../testkit/controller/playedAccounts";
@@ -8,7 +8,7 @@ import { DeclaredObjects } from "./loop";
 const LOOK_MS = 20;
 const COUNT = 40;
 
-test("a look is followed by a pause of five times its length", async () => {
+test("batches changes by pausing for five times the duration of a reconcile", async () => {
   const [kube, agents] = [new FakeKube(), new FakeAgents()];
   let looks = 0;
   const declared = new DeclaredObjects({
@@ -31,7 +31,7 @@ test("a look is followed by a pause of five times its length", async () => {
     await sleep(LOOK_MS / 2);
   }
   await waitUntil("the last", () => agents.wantedAccounts?.databases.length === COUNT, 30_000);
-  // Without a pause there would be one for each other object.
+  // Without the pause there would be one reconcile for every second resource.
   expect(looks).toBeLessThanOrEqual(COUNT / 4);
   await declared.stop();
 });

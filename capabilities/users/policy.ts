@@ -1,10 +1,10 @@
-/** spec.passwords of a cluster, in the words of those who carry it out. Pure. */
+/** Converts `spec.passwords` to the units that the controller and the agents use. */
 import type { PasswordPolicy } from "../../api/wire/users";
 import { parseDurationMs } from "../../api/kinds/duration";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 
 const DAY_MS = 86_400_000;
-/** How long a former password works, where the cluster does not say. */
+/** How long the previous password keeps working by default. */
 const OVERLAP = "24h";
 
 type Passwords = MySQLClusterSpec["passwords"];
@@ -14,7 +14,7 @@ export const overlapMsOf = (passwords: Passwords): number => parseDurationMs(pas
 const daysOf = (text: string | undefined): number | undefined =>
   text === undefined ? undefined : parseDurationMs(text) / DAY_MS;
 
-/** undefined = there is none. */
+/** Returns undefined if no policy field is set. */
 export function policyOf(passwords: Passwords): PasswordPolicy | undefined {
   const { minLength, history, reuse, lifetime, failedLogins, lockTime } = passwords?.policy ?? {};
   const all = {

@@ -16,7 +16,7 @@ const login = (passwords: readonly string[], more: Partial<Login> = {}): Login =
 });
 const passwordsOf = (accounts: ReturnType<typeof accountsFor>): unknown => accounts[0]?.passwords;
 
-test("a rotation: the proxies know the next password before anybody has it, and the former one until MySQL forgets it", () => {
+test("during a rotation, proxies get the next password early and keep the previous one while MySQL accepts it", () => {
   const staged = accountsFor([login(["old", "new"], record("old", "new"))], [], NOW);
   expect(passwordsOf(staged)).toEqual(["old", "new"]);
   const changed = accountsFor([login(["new"], record("new", "old"))], staged, NOW);
@@ -24,7 +24,7 @@ test("a rotation: the proxies know the next password before anybody has it, and 
   expect(passwordsOf(accountsFor([login(["new"], record("new"))], changed, NOW))).toEqual(["new"]);
 });
 
-test("a password that a person replaces: the former one stays until all members have the next", () => {
+test("proxies keep a manually replaced password until all members have the new one", () => {
   const before = accountsFor([login(["old"])], [], NOW);
   const after = accountsFor([login(["new"])], before, NOW + 1);
   expect(passwordsOf(after)).toEqual(["new", "old"]);
@@ -51,7 +51,7 @@ function played() {
   return { kube, accounts, stored, pass: (ms: number) => void (nowMs += ms) };
 }
 
-test("the Secret has the application's account and the declared ones, and root where that may come from afar", async () => {
+test("the proxy Secret holds the application and declared accounts, and root only with remote access", async () => {
   const { accounts, stored } = played();
   await accounts.keep(sample({ proxy: { type: "proxysql" } }), [login(["one"])]);
   expect(stored()).toMatchObject([{ name: "api" }, { name: "app", passwords: ["app-password"] }]);
@@ -59,13 +59,13 @@ test("the Secret has the application's account and the declared ones, and root w
   expect(stored()).toMatchObject([{ name: "app" }, { name: "root", needsTls: true }]);
 });
 
-test("other proxies pass logins through: no Secret has passwords for them", async () => {
+test("creates no password Secret for proxies that pass logins through", async () => {
   const { accounts, stored } = played();
   await accounts.keep(sample({ proxy: { type: "haproxy" } }), [login(["one"])]);
   expect(stored()).toBeNull();
 });
 
-test("nobody is given a password that a proxy may not know yet", async () => {
+test("withholds a new password until it has had time to reach every proxy", async () => {
   const { accounts, pass } = played();
   const next = passwordHash("next");
   const rotated = login(["one", "next"], { record: { hashes: ["", next], changedAt: "" } });

@@ -1,7 +1,7 @@
 /**
- * ProxySQL checks passwords itself, and so has to know them: those of MySQLUsers, of the application, and of
- * root where that may come from the network. Secret `<c>-proxy` has them, and the proxies' pods read it as a
- * file. A password that is about to be replaced stays as long as MySQL takes it.
+ * ProxySQL authenticates clients itself, so it needs the passwords of MySQLUsers, the application and, with
+ * remote access, root. The proxy pods read them from the mounted `<cluster>-proxy` Secret. A replaced
+ * password stays there for as long as MySQL accepts it.
  */
 import { ACCOUNTS, type ProxyAccount } from "../../api/wire/proxy";
 import { clusterLabels, LABEL } from "../../api/kinds/labels";
@@ -17,30 +17,27 @@ import type { User } from "./kind";
 import { isKnownTo, parseRecord, passwordsIn, type PasswordRecord } from "./passwords";
 import { HASHES, NEXT, type Prepared } from "./secrets";
 
-/**
- * Kubernetes shows a pod what has changed in a Secret within a minute and a half. Then every proxy knows a
- * password before anybody is given it.
- */
+/** Kubernetes updates a mounted Secret within 90 s, so after this delay every proxy knows a new password. */
 export const SHOWN_MS = 150_000;
-/** Of a password that a person has replaced: the members take the next one over within this time. */
+/** How long a manually replaced password is kept. All members apply the new one within this time. */
 const FORMER_MS = 300_000;
 
-/** An account as its Secrets have it. */
+/** An account's login, as read from its Secrets. */
 export interface Login {
   readonly name: string;
-  /** What is to be, and what it is about to be replaced by. */
+  /** The current password, and the next one during a rotation. */
   readonly passwords: readonly string[];
   readonly needsTls: boolean;
-  /** Absent = MySQL takes the present one alone. */
+  /** If unset, MySQL accepts only the current password. */
   readonly record?: PasswordRecord;
 }
 
 interface Kept extends ProxyAccount {
-  /** When its password last changed, ms since 1970. */
+  /** When the password last changed, in Unix milliseconds. */
   readonly changedMs: number;
 }
 
-/** What the proxies are to know. Pure but for what passwords.ts remembers. */
+/** Builds the proxies' account list, carrying over previous passwords that still work. */
 export function accountsFor(
   logins: readonly Login[],
   before: readonly Kept[],
@@ -62,13 +59,12 @@ export function accountsFor(
     });
 }
 
-/** A declared user, and what is known of its Secrets. */
 export interface Account {
   readonly user: User;
   readonly login: Prepared | undefined;
 }
 
-/** undefined: nobody may log in with it, or it has no password yet. */
+/** Returns undefined if the account is locked, is being dropped or has no password yet. */
 export function loginOf({ user, login }: Account): Login | undefined {
   const { clear, record } = login && "record" in login ? login : {};
   if (!clear || !isWanted(user) || user.spec.locked === true) return undefined;
@@ -84,7 +80,6 @@ function loginIn(secret: Secret | undefined, needsTls = false): Login | undefine
   return { name, passwords, needsTls, ...(record && { record }) };
 }
 
-/** Its proxy has to be told passwords. */
 export const checksPasswords = ({ spec }: Pick<MySQLCluster, "spec">): boolean =>
   spec.proxy?.type === "proxysql";
 
@@ -95,18 +90,18 @@ export interface ProxyPorts {
 }
 
 export class ProxyAccounts {
-  /** By cluster and hash: since when the Secret has its password, ms since 1970. */
+  /** When each password was first seen in the Secret, in Unix milliseconds, by cluster and hash. */
   private readonly shown = new Map<string, ReadonlyMap<string, number>>();
 
   constructor(private readonly ports: ProxyPorts) {}
 
-  /** Every proxy of the cluster knows the password of this hash, or none has to. */
+  /** True if all of the cluster's proxies know the password with this hash, or none needs to. */
   isShown(cluster: string, hash: string): boolean {
     const shown = this.shown.get(cluster);
     return shown === undefined || this.ports.now().getTime() - (shown.get(hash) ?? Infinity) >= SHOWN_MS;
   }
 
-  /** Makes the Secret as it is to be. */
+  /** Brings the `<cluster>-proxy` Secret up to date. */
   async keep(cluster: MySQLCluster, declared: readonly Login[]): Promise<void> {
     const { name, namespace = "" } = cluster.metadata;
     const key = `${namespace}/${name}`;

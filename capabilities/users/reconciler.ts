@@ -1,7 +1,7 @@
 /**
- * Where each cluster's leader is, as the cluster's own run finds it. Declared accounts and databases are
- * looked after in a queue of their own (loop.ts): hundreds of them must not hold up a failover, nor a cluster
- * them.
+ * Passes each cluster's leader and account settings from the cluster reconcile to the account controller.
+ * Accounts and databases have their own queue (accountController.ts), so that hundreds of them cannot delay
+ * the handling of a failover, and a slow cluster reconcile cannot delay them.
  */
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import { isCertified } from "../../api/plan/effectiveOptions";
@@ -22,9 +22,9 @@ import type { Reconciler } from "../run/reconciler";
 import type { Context } from "../run/context";
 
 export interface Leader {
-  /** Instance name. */
+  /** The instance name. */
   readonly name: string;
-  /** Another text after each election: the accounts are looked at anew. */
+  /** Changes with each election, which triggers an account reconcile. */
   readonly leadership: string;
   readonly address: AgentAddress;
   readonly credentials: Credentials;
@@ -32,28 +32,28 @@ export interface Leader {
 }
 
 export interface ClusterAccess {
-  /** Absent = nobody is open for writes. */
+  /** Unset while no member accepts writes. */
   readonly leader?: Leader;
-  /** Agents of all members that have a mysqld. */
+  /** The agents of all members that run mysqld. */
   readonly members?: readonly AgentAddress[];
-  /** PEM; what clients check mysqld's certificate by. */
+  /** The PEM CA bundle with which clients verify mysqld. */
   readonly authority: string;
-  /** That applications are given, and the port there. */
+  /** The host that applications connect to. */
   readonly host: string;
   readonly port: number;
-  /** Of people's passwords. */
+  /** The policy for user-chosen passwords. */
   readonly policy?: PasswordPolicy;
-  /** Accounts of the cluster's own Secrets whose passwords are being replaced. */
+  /** The built-in accounts whose passwords are being rotated. */
   readonly logins?: readonly WantedLogin[];
-  /** Accounts that are to go: their objects were deleted while the cluster was away. */
+  /** Accounts to drop because their MySQLUser was deleted while the cluster did not exist. */
   readonly withdrawn?: readonly Withdrawn[];
-  /** Proxies check passwords: another text whenever those of the cluster's own Secrets may have changed. */
+  /** Set if the proxies check passwords. It changes whenever the app or root Secret does. */
   readonly proxied?: string;
   /** MySQL Router may accept plain-text logins: it does so only with a user-supplied certificate. */
   readonly behindRouter?: true;
 }
 
-/** The cluster wants something besides what its objects say. */
+/** True if the cluster needs an account reconcile even without MySQLUsers or MySQLDatabases. */
 export const asksItself = ({
   policy,
   logins,
@@ -63,11 +63,11 @@ export const asksItself = ({
 }: Partial<ClusterAccess> = {}): boolean =>
   (policy ?? logins ?? withdrawn ?? proxied ?? behindRouter) !== undefined;
 
-/** By the cluster's key. */
+/** Holds each cluster's account context by "namespace/name". */
 export class Places {
   private readonly known = new Map<string, ClusterAccess>();
 
-  /** @param moved another member leads, or a cluster is seen for the first time */
+  /** @param onChange called when a cluster is first seen, or its leader or settings change */
   constructor(private readonly moved: (cluster: string) => void = () => undefined) {}
 
   note(cluster: string, place: ClusterAccess): void {
@@ -77,12 +77,12 @@ export class Places {
   }
 
   readonly secrets = new SeenSecrets();
-  /** Hashes of the cluster's own Secrets that MySQL has, as its primary said last. */
+  /** The hashes of the built-in accounts that the primary last confirmed, by cluster. */
   readonly inMysql = new Map<string, ReadonlySet<string>>();
-  /** Every proxy that checks passwords knows that of this hash. */
+  /** True if every proxy that checks passwords knows the password with this hash. */
   isShown: (cluster: string, hash: string) => boolean = () => true;
 
-  /** What a primary has of the logins that it was told of. */
+  /** Records which passwords of the built-in accounts the primary has applied. */
   noteLogins(cluster: string, { users }: AccountsReport): void {
     const known = (this.known.get(cluster)?.logins ?? []).filter(({ owner }) =>
       users.some((state) => state.owner === owner && state.hasPasswords === true),
@@ -95,7 +95,7 @@ export class Places {
   }
 }
 
-/** All that is a reason to look at once. */
+/** Serialises the fields whose change requires an immediate reconcile. */
 function stateOf(place: ClusterAccess | undefined): string {
   const { leader, members, authority, host, port, policy, logins, withdrawn, proxied, behindRouter } =
     place ?? {};
@@ -111,7 +111,7 @@ export const createAccountAccessReconciler = (places: Places): Reconciler => ({
     const isInMysql = (hash: string): boolean =>
       places.inMysql.get(key)?.has(hash) === true && places.isShown(key, hash);
     const logins = await rotateLogins(context, isInMysql, places.secrets);
-    // One that was taken away is told as an empty one: accounts have to lose what it gave them.
+    // A removed policy is sent as an empty one, so that its settings are cleared from the accounts.
     const policy = policyOf(context.cluster.spec.passwords) ?? (places.get(key)?.policy && {});
     const withdrawn = withdrawnIn(context.secrets.get(names.systemSecret(context.name)));
     places.note(key, {

@@ -1,7 +1,4 @@
-/**
- * What Kubernetes refuses for one declared object stops that one alone, and is told there in Kubernetes' own
- * words.
- */
+/** A failed API request must block only the affected resource, whose status quotes Kubernetes' message. */
 import { describe, expect, test } from "vitest";
 import { PlayedAccounts } from "../../testkit/controller/playedAccounts";
 import { describeRef, refOf, type KubeObject, type Ref, type Secret } from "../../kube/objects";
@@ -18,10 +15,10 @@ const ERRORS = {
 type ErrorName = keyof typeof ERRORS;
 
 class RefusingAccounts extends PlayedAccounts {
-  /** Requests about the object in question, in the order in which they were first made. */
+  /** The requests concerning the resource under test, in order of first occurrence. */
   readonly asked = new Set<string>();
 
-  /** @param refused "create Secret retail/bad-mysql"; undefined = nothing is */
+  /** @param refused the request to reject, such as "create Secret retail/bad-mysql" */
   constructor(public refused?: { readonly request: string; readonly error: ErrorName }) {
     super();
     const { kube } = this;
@@ -61,7 +58,7 @@ class RefusingAccounts extends PlayedAccounts {
 
 const BAD = "MySQLUser retail/bad";
 
-/** What is done with the object in question. */
+/** The changes made to the resource under test. */
 const DEEDS: Readonly<Record<string, (w: RefusingAccounts) => void>> = {
   "a new user": (w) => w.user("bad", {}, { finalizers: [] }),
   "a new database": (w) => w.database("bad", {}, { finalizers: [] }),
@@ -89,29 +86,35 @@ const object = (w: RefusingAccounts) => w.find(BAD) ?? w.find("MySQLDatabase ret
 const isDone = (w: RefusingAccounts) => object(w) === undefined || object(w).status?.phase === "Ready";
 
 describe.each(Object.keys(DEEDS))("%s", (deed) => {
-  test.each(Object.keys(ERRORS) as ErrorName[])("whatever ends in %s stops nobody else", async (error) => {
-    const calm = new RefusingAccounts();
-    await play(calm, deed);
-    expect([isDone(calm), calm.asked.size > 0]).toEqual([true, true]);
-    for (const request of calm.asked) {
-      const w = new RefusingAccounts({ request, error });
-      await play(w, deed);
-      expect([request, w.said("MySQLUser retail/comes")]).toEqual([request, expect.stringMatching(/^Ready/)]);
-      expect([request, w.find("MySQLUser retail/leaves")]).toEqual([request, undefined]);
-      // Who cannot write a status says nothing there; a lost race is no refusal, and passes.
-      if (!request.startsWith("status") && error !== "conflict") {
-        const ready = object(w).status?.conditions?.find(({ type }) => type === "Ready");
-        expect([request, ready]).toMatchObject([request, { status: "False" }]);
-        expect([request, ready?.message]).toEqual([request, expect.stringContaining(ERRORS[error][1])]);
+  test.each(Object.keys(ERRORS) as ErrorName[])(
+    "an API error (%s) on any request blocks no other resource",
+    async (error) => {
+      const calm = new RefusingAccounts();
+      await play(calm, deed);
+      expect([isDone(calm), calm.asked.size > 0]).toEqual([true, true]);
+      for (const request of calm.asked) {
+        const w = new RefusingAccounts({ request, error });
+        await play(w, deed);
+        expect([request, w.said("MySQLUser retail/comes")]).toEqual([
+          request,
+          expect.stringMatching(/^Ready/),
+        ]);
+        expect([request, w.find("MySQLUser retail/leaves")]).toEqual([request, undefined]);
+        // A failed status write cannot be reported in the status, and a conflict is only retried.
+        if (!request.startsWith("status") && error !== "conflict") {
+          const ready = object(w).status?.conditions?.find(({ type }) => type === "Ready");
+          expect([request, ready]).toMatchObject([request, { status: "False" }]);
+          expect([request, ready?.message]).toEqual([request, expect.stringContaining(ERRORS[error][1])]);
+        }
+        w.refused = undefined;
+        await w.later(70);
+        expect([request, isDone(w)]).toEqual([request, true]);
       }
-      w.refused = undefined;
-      await w.later(70);
-      expect([request, isDone(w)]).toEqual([request, true]);
-    }
-  });
+    },
+  );
 });
 
-test("an account that is to go does not wait for the Secrets of others", async () => {
+test("dropping an account does not wait for the Secrets of other users", async () => {
   const w = new RefusingAccounts();
   w.user("leaves", { adopt: true });
   await w.look(3);
@@ -125,12 +128,12 @@ test("an account that is to go does not wait for the Secrets of others", async (
     return putAccounts.call(w.agents, address, credentials, wanted);
   };
   await w.look(1);
-  // Nor does it take one that is another's, of whom the first document says nothing.
+  // The drop must not adopt an account whose owner the first document omits.
   const leaves = ["retail/leaves", { present: false, adopt: false }];
   expect(told).toEqual([[leaves], [["retail/bad", { present: true, adopt: false }], leaves]]);
 });
 
-test("a name may be longer than a label", async () => {
+test("supports a MySQLUser name that is longer than a label value", async () => {
   const w = new RefusingAccounts();
   const name = "a".repeat(198);
   w.user(name, { name: "long" });

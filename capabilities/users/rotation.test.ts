@@ -1,4 +1,4 @@
-/** Passwords that follow one another, and what a cluster asks of them, look by look. */
+/** Tests password rotation and the cluster's password policy, one reconcile at a time. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { isHashOf } from "../../api/mysql/passwordHash";
@@ -12,8 +12,7 @@ beforeEach(() => {
   w = new PlayedAccounts();
 });
 
-describe("rotation", () => {
-  /** Whoever reads the Secret at this moment gets in, and so does whoever read it before. */
+describe("password rotation", () => {
   const isLetIn = (password: string): boolean => w.hashes().some((hash) => isHashOf(hash, password));
 
   test.each<{ what: string; due: () => void }>([
@@ -27,7 +26,7 @@ describe("rotation", () => {
         w.now = new Date("2026-11-21T12:30:05Z");
       },
     },
-  ])("$what: MySQL knows the next password before anybody is told it", async ({ due }) => {
+  ])("$what: MySQL accepts the next password before it is published", async ({ due }) => {
     w.user("api", { rotate: "24h" });
     await w.look();
     const former = w.secret("api-mysql")["password"] ?? "";
@@ -49,7 +48,7 @@ describe("rotation", () => {
     expect(isLetIn(former)).toBe(true);
   });
 
-  test("the former one works until the next change, where somebody asked for that", async () => {
+  test("with manual discard, the previous password works until the next change", async () => {
     w.user("api");
     await w.look();
     const [first = "", ask] = [
@@ -74,7 +73,7 @@ describe("rotation", () => {
     expect([isLetIn(first), isLetIn(second)]).toEqual([false, true]);
   });
 
-  test("a password that is edited meanwhile is the one that counts", async () => {
+  test("an edit during a rotation takes precedence over the generated password", async () => {
     w.user("api", { rotate: "24h" });
     await w.look();
     w.now = new Date("2026-11-22T12:00:00Z");
@@ -89,7 +88,7 @@ describe("rotation", () => {
   });
 });
 
-test("an edit that comes while the Secret is written counts", async () => {
+test("applies a password edit that is concurrent with the controller's write", async () => {
   const create = w.kube.create.bind(w.kube);
   w.kube.create = async (object) => {
     const stored = await create(object);
@@ -104,11 +103,11 @@ test("an edit that comes while the Secret is written counts", async () => {
   expect(w.hashes().some((hash) => isHashOf(hash, "edited"))).toBe(true);
 });
 
-describe("what the cluster asks of passwords", () => {
+describe("the cluster's password policy", () => {
   const cluster = (passwords: MySQLClusterSpec["passwords"]): void =>
     w.kube.put(sample({ passwords }, { annotations: { "porpoise.dev/initialised": "true" } }));
 
-  test("generated ones are replaced as often as it says, and before they would expire", async () => {
+  test("rotates generated passwords before their lifetime ends", async () => {
     cluster({ rotate: "90d", length: 30, policy: { lifetime: "30d" } });
     w.user("api");
     await w.look();
@@ -122,7 +121,7 @@ describe("what the cluster asks of passwords", () => {
     expect(w.secret("api-mysql")["password"]).not.toBe(former);
   });
 
-  test("a short one is refused; one that the account has already stays", async () => {
+  test("rejects a new password that is too short but keeps an existing one", async () => {
     w.user("api");
     await w.look();
     const edit = (password: string): void => {
@@ -142,7 +141,7 @@ describe("what the cluster asks of passwords", () => {
     );
   });
 
-  test("the primary is told of its policy, also where nothing is declared", async () => {
+  test("is sent to the primary even when no account is declared", async () => {
     const place = { leader: LEADER, authority: "CA", host: "shop", port: 3306 };
     w.controller.places.note("retail/shop", { ...place, policy: { failedLogins: 3 } });
     await w.look();

@@ -1,5 +1,5 @@
 /**
- * spec.passwords.rotate for the cluster's own Secrets, run by run; that logins go on:
+ * Tests `spec.passwords.rotate` for the built-in accounts. Uninterrupted logins are tested in
  * test/process/long/declaredPolicy.test.ts.
  */
 import { beforeEach, expect, test } from "vitest";
@@ -43,13 +43,13 @@ const value = (key: string): string | undefined => {
 const letsIn = ([login]: readonly WantedLogin[], password: string): boolean =>
   login?.hashes.some((hash) => isHashOf(hash, password)) === true;
 
-test("nobody asked: the Secret stays as it is", async () => {
+test("leaves the app Secret unchanged when rotation is not configured", async () => {
   const before = kube.find(APP);
   expect(await run({})).toEqual([]);
   expect(kube.find(APP)).toBe(before);
 });
 
-test("MySQL knows the next one first, and the former one until the overlap is over", async () => {
+test("MySQL learns the next app password first and keeps the previous one for the overlap", async () => {
   const passwords = { rotate: "30d", overlap: "24h", length: 40, symbols: "" };
   expect(letsIn(await run(passwords), "first")).toBe(true);
   hours = 30 * 24;
@@ -57,13 +57,13 @@ test("MySQL knows the next one first, and the former one until the overlap is ov
   const next = value("next-password") ?? "";
   expect([value("password"), next]).toEqual(["first", expect.stringMatching(/^[A-Za-z0-9]{40}$/)]);
   expect([letsIn(logins, "first"), letsIn(logins, next)]).toEqual([true, true]);
-  expect(await run(passwords)).toEqual(logins); // As long as MySQL has not said so.
+  expect(await run(passwords)).toEqual(logins); // Nothing changes until MySQL confirms the hash.
   inMysql = logins[0]?.hashes ?? [];
   logins = await run(passwords);
   expect([value("password"), value("next-password")]).toEqual([next, undefined]);
   expect([letsIn(logins, "first"), letsIn(logins, next)]).toEqual([true, true]);
   expect(kube.all("Event")).toHaveLength(1);
-  // Also where it is not asked for any more.
+  // The overlap still applies after rotation is disabled.
   expect(letsIn(await run({}), "first")).toBe(true);
   hours += 25;
   for (let at = 0; at < 2; at += 1) {
@@ -72,7 +72,7 @@ test("MySQL knows the next one first, and the former one until the overlap is ov
   }
 });
 
-test("one that was deleted and is made anew lets in who has the former password, for the overlap", async () => {
+test("accepts the previous password for the overlap after the app Secret is recreated", async () => {
   expect(await run({})).toEqual([]);
   const { metadata, ...secret } = kube.find<Secret>(APP)!;
   const data = { username: btoa("app"), password: btoa("another") };
@@ -86,14 +86,14 @@ test("one that was deleted and is made anew lets in who has the former password,
   const later = await run({});
   expect([letsIn(later, "another"), letsIn(later, "first")]).toEqual([true, false]);
   expect(kube.all("Event")).toHaveLength(1);
-  // Then it is as before: nobody asked for an overlap.
+  // Without rotation, the record is removed once the overlap has ended.
   hours = 26;
   inMysql = later[0]?.hashes ?? [];
   expect(await run({})).toEqual([]);
   expect(value("password-hashes")).toBeUndefined();
 });
 
-test("that the agents' own was made anew is told once, by a run that may write", async () => {
+test("reports a recreated system Secret once, from a reconcile that can write", async () => {
   const metadata = { name: "shop-system", namespace: "retail", uid: "1" };
   const system = { apiVersion: "v1", kind: "Secret", metadata, data: { password: btoa("x") } };
   kube.put(system);

@@ -1,7 +1,6 @@
 /**
- * Replaces the passwords in the cluster's own Secrets <c>-app and <c>-root, where spec.passwords.rotate asks
- * for it. As with declared users MySQL knows the next password first. The agents read these Secrets from
- * their volumes minutes later and find it there.
+ * Rotates the passwords in `<cluster>-app` and `<cluster>-root` according to `spec.passwords.rotate`. As with
+ * MySQLUsers, MySQL learns the next password first. The agents see it in their mounted Secrets minutes later.
  */
 import { passwordAgeMs } from "../../api/kinds/passwordAge";
 import type { WantedLogin } from "../../api/wire/users";
@@ -17,7 +16,9 @@ import { overlapMsOf } from "./policy";
 import { HASHES, NEXT } from "./secrets";
 import type { SeenSecrets } from "./seenSecrets";
 
-/** `isInMysql`: the primary has said so of this hash. @returns what it is told of them */
+/**
+ * Returns the logins to send to the primary. `isInMysql` reports whether the primary has confirmed a hash.
+ */
 export async function rotateLogins(
   context: Context,
   isInMysql: (hash: string) => boolean,
@@ -37,7 +38,7 @@ export async function rotateLogins(
   return logins.flatMap((login) => login ?? []);
 }
 
-/** The agents look after its passwords themselves. */
+/** Only emits an event, because the agents apply the system passwords themselves. */
 async function tellOfSystem(
   { kube, cluster, name, now, secrets }: Context,
   seen: SeenSecrets,
@@ -47,7 +48,7 @@ async function tellOfSystem(
   if (seen.formerOf(secret, cluster.metadata.uid) !== undefined) {
     const message = `Secret ${secret.metadata.name} has new passwords, for it was deleted; all members take them over within minutes.`;
     const event = eventObject(cluster, { reason: "PasswordsRotated", message }, now);
-    // A run that only looks ends here, and the next one tells it.
+    // A read-only reconcile throws here, so the next reconcile emits the event.
     await kube.create(event).catch((error: unknown) => {
       if (!(error instanceof KubeError)) throw error;
     });
@@ -59,7 +60,7 @@ const HOUR_MS = 3_600_000;
 
 interface Around {
   readonly isInMysql: (hash: string) => boolean;
-  /** Of the Secret that had its place, and was deleted. */
+  /** The password of the deleted Secret that this one replaces. */
   readonly former: string | undefined;
 }
 
@@ -73,7 +74,7 @@ async function rotateLogin(
   const had = valueOf(secret, "password");
   const stored = parseRecord(valueOf(secret, HASHES)) ?? recordOfFormer(around.former, now);
   const everyMs = passwords?.rotate === undefined ? undefined : passwordAgeMs(undefined, passwords);
-  // Where it is not asked for any more, somebody still has to end the former password in its time.
+  // After rotation is disabled, a previous password must still be expired on time.
   if (had === "" || (everyMs === undefined && stored === undefined)) return undefined;
   const overlapMs = overlapMsOf(passwords);
   if (everyMs === undefined && isOver(had, stored, { ...around, beforeMs: now.getTime() - overlapMs })) {
@@ -87,7 +88,7 @@ async function rotateLogin(
 interface Step extends Around {
   readonly had: string;
   readonly known: PasswordRecord;
-  /** undefined = it is not replaced. */
+  /** The rotation interval, or undefined if rotation is disabled. */
   readonly everyMs: number | undefined;
   readonly overlapMs: number;
 }
@@ -102,7 +103,7 @@ async function takeStep(
     { password: had, record: known, next: valueOf(secret, NEXT) || undefined },
     {
       ...{ now, overlapMs, makePassword: passwordMaker(cluster.spec.passwords) },
-      // One with a line break has two forms, which take both places in MySQL.
+      // A password with a line break has two forms, which use both slots in MySQL.
       isDue: had.trim() === had && now.getTime() >= Date.parse(known.changedAt) + everyMs,
       isKnown: isInMysql(known.hashes[1] ?? ""),
     },
@@ -115,8 +116,8 @@ async function takeStep(
 }
 
 /**
- * MySQL has had this password alone for a while: from then on an edit ends it at once, as in every Secret
- * that is not rotated.
+ * True once MySQL has had only this password for a while. From then on an edit replaces it immediately, as in
+ * any Secret that is not rotated.
  */
 function isOver(
   had: string,
@@ -142,7 +143,7 @@ const recordOfFormer = (password: string | undefined, now: Date): PasswordRecord
     ? undefined
     : recordOf(password, undefined, { now, overlapMs: 0 });
 
-/** undefined takes a key away. */
+/** An undefined value removes the key. */
 async function store(
   { kube }: Context,
   secret: Secret,
@@ -154,7 +155,7 @@ async function store(
     key,
     value === undefined ? null : Buffer.from(value).toString("base64"),
   ]);
-  const { resourceVersion } = secret.metadata; // A lost race must be an error.
+  const { resourceVersion } = secret.metadata; // A concurrent write must cause a conflict.
   await kube.patch(refOf(secret), {
     metadata: { resourceVersion },
     data: Object.fromEntries(data) as object,

@@ -1,7 +1,7 @@
 /**
- * The Secrets of one declared user. A password is read only where its Secret is labelled for this very
- * MySQLUser: nobody who may write a MySQLUser learns anything of another Secret by it. Nothing is read again
- * until a watch says that it has changed.
+ * Reconciles the Secrets of one MySQLUser. A password is read only from a Secret labelled for that MySQLUser,
+ * so permission to create MySQLUsers reveals nothing about other Secrets. The caller caches the result until
+ * a watch reports a change.
  */
 import { passwordAgeMs } from "../../api/kinds/passwordAge";
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
@@ -33,7 +33,8 @@ export interface Surroundings {
   readonly kube: SecretsKube;
   readonly now: Date;
   /**
-   * Nobody has seen its connection Secret: it is made without a look, which is half the work for hundreds.
+   * True if the connection Secret has never been seen. It is then created without a read, which halves the
+   * requests.
    */
   readonly isNew: boolean;
   readonly cluster: { readonly name: string; readonly namespace: string; readonly domain: string };
@@ -42,9 +43,9 @@ export interface Surroundings {
   readonly port: number;
   readonly overlapMs: number;
   readonly passwords: MySQLCluster["spec"]["passwords"];
-  /** Hashes that MySQL has, as its primary said. */
+  /** The password hashes that the primary has confirmed. */
   readonly inMysql: ReadonlySet<string>;
-  /** Of the connection Secret when it was last there; absent = nobody remembers one. */
+  /** The record last seen in the connection Secret, if the controller remembers one. */
   readonly former?: PasswordRecord;
   readonly tls: Certificates["tls"];
   /** Whether there is a Secret with a client certificate. */
@@ -54,15 +55,15 @@ export interface Surroundings {
 export interface Login {
   readonly secret: string;
   readonly record: PasswordRecord;
-  /** By hash, where they are known; none where nobody comes in without TLS. */
+  /** The known passwords by hash. Empty if the account requires TLS. */
   readonly passwords: Readonly<Record<string, string>>;
-  /** For proxies that check them. */
+  /** The plain-text passwords, for proxies that check them. */
   readonly clear: readonly string[];
-  /** When something of it is to be renewed, ms since 1970. */
+  /** When the password or the certificate is next due for renewal, in Unix milliseconds. */
   readonly dueMs?: number;
-  /** Of its client certificate, as MySQL reads it. */
+  /** The client certificate's subject in MySQL's format. */
   readonly subject?: string;
-  /** Its Secrets are not as they should be; the account keeps the passwords that it had. */
+  /** Set if the Secrets could not be updated. The account then keeps its previous passwords. */
   readonly trouble?: Trouble;
 }
 
@@ -76,7 +77,7 @@ export const connectionSecret = ({ metadata }: Pick<MySQLUser, "metadata">): str
 export const HASHES = "password-hashes";
 export const NEXT = "next-password";
 
-/** Makes the connection Secret, and keeps it in step. */
+/** Creates or updates the connection Secret and the client certificate. */
 export async function prepare(around: Surroundings, user: User): Promise<Prepared> {
   const { kube } = around;
   const name = connectionSecret(user);
@@ -108,7 +109,6 @@ async function withCertificate(
   return { ...login, subject, dueMs: Math.min(login.dueMs ?? Infinity, renewMs) };
 }
 
-/** `given`: the person's own password. */
 async function bringUpToDate(around: Surroundings, target: Target, given?: string): Promise<Login> {
   const { kube, now, cluster, authority, host, port, passwords } = around;
   const { user, name, stored } = target;
@@ -142,15 +142,15 @@ const foundIn = (around: Surroundings, stored: Secret | undefined, wanted: strin
 });
 
 /**
- * Whoever deletes a Secret shuts out nobody who has read it. A next password went with it: nobody has read
- * that.
+ * Deleting a Secret must not lock out clients that have read it. A staged next password is discarded, because
+ * no client uses it yet.
  */
 function formerRecord({ former }: Surroundings): PasswordRecord | undefined {
   if (!former?.next) return former;
   return { hashes: former.hashes.slice(0, 1), changedAt: former.changedAt };
 }
 
-/** Another password than before: not the first one. */
+/** False for the account's first password. */
 const isNews = ({ user, name, stored }: Target, given: string | undefined): boolean =>
   stored !== undefined || (given === undefined && user.status?.secret === name);
 
@@ -168,7 +168,7 @@ async function tellChange(
   await recordEvents({ kube }, user, [{ reason: "PasswordsRotated", message }], now);
 }
 
-/** Asked of new ones alone: nobody is locked out by a policy that comes later. */
+/** Checks only new passwords, so that adding a policy locks nobody out. */
 function tooShort(
   { passwords }: Surroundings,
   { password, stored }: { readonly password: string; readonly stored: Secret | undefined },
@@ -180,12 +180,12 @@ function tooShort(
   return `The password is too short: the cluster asks for ${least} characters (passwords.policy.minLength). Set a longer one`;
 }
 
-/** So long pods may have the former password in their files: the next one would take its place in MySQL. */
+/**
+ * Pods may have the previous password mounted for this long, and another rotation would remove it from MySQL.
+ */
 const MOUNTED_MS = 120_000;
 
-/**
- * So long the former password works. Whoever asked for a new one may have wanted that until the next change.
- */
+/** Returns how long the previous password works. A rotation request can extend that until the next change. */
 function overlapOf(
   { overlapMs }: Surroundings,
   { metadata: { annotations = {} } }: User,
@@ -195,7 +195,7 @@ function overlapOf(
   return isAsked && annotations[ANNOTATION.discard] === "manual" ? Infinity : overlapMs;
 }
 
-/** When its password is to be replaced, ms since 1970; undefined = never. */
+/** Returns when the password is due for rotation, in Unix milliseconds, or undefined if it never is. */
 function dueOf(
   { spec, metadata }: User,
   { changedAt, until }: PasswordRecord,
@@ -210,7 +210,7 @@ function dueOf(
 
 const missing = (message: string): Prepared => ({ reason: "SecretMissing", message });
 
-/** The password, or why it cannot be had. Whether the Secret is there is only told to whoever labelled it. */
+/** Returns the password or a problem. The message does not reveal whether an unlabelled Secret exists. */
 async function readOwn(
   kube: SecretsKube,
   user: User,

@@ -1,12 +1,14 @@
 /**
- * The cluster's own Secrets as they were seen last. One that is deleted is made anew, with other passwords:
- * whoever has read the former ones is let in for a while longer. Kept in memory alone.
+ * Remembers the cluster's own Secrets, in memory only. A deleted Secret is recreated with new passwords, and
+ * this lets clients keep using the previous password for the overlap period.
  */
 import { valueOf } from "../cluster/secrets";
 import type { Secret } from "../../kube/objects";
 
 interface Seen {
-  /** Of the Secret, and of its cluster: another cluster of this name has nothing to do with it. */
+  /**
+   * The UIDs of the Secret and its cluster. A new cluster with the same name must not inherit the password.
+   */
   readonly uids: readonly (string | undefined)[];
   readonly password: string;
 }
@@ -14,7 +16,7 @@ interface Seen {
 export class SeenSecrets {
   private readonly seen = new Map<string, Seen>();
 
-  /** The password of the Secret that had this one's place; undefined = there was none, or it had the same. */
+  /** Returns the previous password if the Secret was recreated with a different one. */
   formerOf(secret: Secret, cluster: string | undefined): string | undefined {
     const { uids = [], password } = this.seen.get(keyOf(secret)) ?? {};
     const isAnother = uids[0] !== secret.metadata.uid && uids[1] === cluster;

@@ -1,7 +1,7 @@
 /**
- * Tells the passwords of declared accounts to every member's agent, which lets each account in once at its
- * own mysqld (docs/adr/0011). An agent keeps them in memory alone: one that has started again is told all of
- * them anew.
+ * Sends the passwords of MySQLUsers to every member's agent, which logs each account in once to fill its
+ * mysqld's authentication cache (docs/adr/0011). Agents keep passwords only in memory, so a restarted agent
+ * receives all of them again.
  */
 import type { PasswordsAnswer } from "../../api/wire/passwords";
 import { errorText } from "../../api/kinds/errorText";
@@ -18,14 +18,14 @@ interface Told {
   readonly usedMs: number;
 }
 
-/** An agent that nobody has told anything for so long is gone. */
+/** An agent that has not been contacted for this long is assumed to be gone. */
 const UNUSED_MS = 600_000;
 
-/** Of a request; one has some 150 bytes. */
+/** Each password adds about 150 bytes. */
 const TOGETHER = 1_000;
 
 export class ToldAgents {
-  /** By the agent's name. */
+  /** Keyed by the agent's host name. */
   private readonly told = new Map<string, Told>();
 
   constructor(
@@ -33,7 +33,7 @@ export class ToldAgents {
     private readonly log?: Log,
   ) {}
 
-  /** An agent that does not take them stops nobody: the next look tells it again. */
+  /** A failure of one agent blocks nothing else. The next reconcile retries it. */
   async tell({ leader, members = [] }: ClusterAccess, logins: Iterable<Prepared>): Promise<void> {
     if (!leader) return;
     const all = [...logins].flatMap((login) => ("passwords" in login ? Object.entries(login.passwords) : []));
@@ -76,7 +76,7 @@ export class ToldAgents {
     this.forget(performance.now() - UNUSED_MS);
   }
 
-  /** The longest unused stand first. */
+  /** Relies on the map being ordered from least to most recently used. */
   private forget(beforeMs: number): void {
     for (const [agent, { usedMs }] of this.told) {
       if (usedMs >= beforeMs) return;
