@@ -97,7 +97,10 @@ export class DeclaredObjects {
     this.proxies = new ProxyAccounts(ports);
     this.places.isShown = (cluster, hash) => this.proxies.isShown(cluster, hash);
     const failed = (cluster: string, _failures: number, error: unknown, retryMs: number): void =>
-      ports.log?.warn({ cluster, retryMs, error: errorText(error) }, "declared accounts: comes again");
+      ports.log?.warn(
+        { cluster, retryMs, error: errorText(error) },
+        "failed to reconcile accounts and databases, will retry",
+      );
     this.queue = new WorkQueue({ run: (key) => this.lookInTurn(key), failed }, QUEUE);
   }
 
@@ -173,7 +176,7 @@ export class DeclaredObjects {
     const cluster = await ports.readCluster(namespace, name);
     if (cluster === undefined && objects.length === 0) return void this.asked.delete(key);
     const moment = { objects, cluster, place, now: ports.now() };
-    const own = {
+    const own: LookPorts = {
       ...{ kube: ports.kube, agents: ports.agents, rules: ports.rules, ...(ports.log && { log: ports.log }) },
       prepare: (user: User, place: ClusterAccess) => this.prepare({ user, place, cluster }),
       isPrepared: (user: User, place: ClusterAccess) =>

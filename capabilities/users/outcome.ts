@@ -45,12 +45,12 @@ export const troubled = (object: Declared, { reason, message }: Trouble): Outcom
 
 export function outcomeOf(object: Declared, state: DeclaredState): Outcome {
   const { why, hosts = [] } = state;
-  if (state.state === "refused") return { ...refused(object, why ?? "MySQL refuses it."), hosts };
+  if (state.state === "refused") return { ...refused(object, why ?? "MySQL rejected the change."), hosts };
   const what = isUser(object) ? `Account ${accountName(object)}` : `Database ${databaseName(object)}`;
   const message =
     state.state === "absent"
-      ? [`${what} is not in MySQL.`, why].flatMap((one) => one ?? []).join(" ")
-      : `${what} is in MySQL as written here.`;
+      ? [`${what} does not exist in MySQL.`, why].flatMap((one) => one ?? []).join(" ")
+      : `${what} exists in MySQL and matches the spec.`;
   return { phase: "Ready", reason: GOOD, message, hosts };
 }
 
@@ -66,7 +66,7 @@ export function statusOf(
   const text = message.slice(0, MESSAGE_MAX);
   const stuck: Finding = isStuck
     ? { type: "Stalled", status: "True", reason, message: text }
-    : { type: "Stalled", status: "False", reason: GOOD, message: "Nothing is in its way." };
+    : { type: "Stalled", status: "False", reason: GOOD, message: "No manual action is needed." };
   const said: readonly Finding[] = [
     { type: "Ready", status: isGood ? "True" : "False", reason, message: text },
     stuck,

@@ -61,7 +61,8 @@ export async function write(
     const metadata = { name, namespace, labels, ownerReferences: [owner] };
     const made = { apiVersion: "v1", kind: "Secret", metadata, type, data: encoded };
     // The Secret was created concurrently. The retry reads it.
-    if (!(await kube.create(made))) throw new KubeError(409, `create Secret ${name}`, "it is there already");
+    if (!(await kube.create(made)))
+      throw new KubeError(409, `create Secret ${name}`, "the Secret already exists");
     return;
   }
   const { data = {}, metadata } = stored;

@@ -30,7 +30,11 @@ test("batches changes by pausing for five times the duration of a reconcile", as
     declared.note(object);
     await sleep(LOOK_MS / 2);
   }
-  await waitUntil("the last", () => agents.wantedAccounts?.databases.length === COUNT, 30_000);
+  await waitUntil(
+    "all databases to reach the agent",
+    () => agents.wantedAccounts?.databases.length === COUNT,
+    30_000,
+  );
   // Without the pause there would be one reconcile for every second resource.
   expect(looks).toBeLessThanOrEqual(COUNT / 4);
   await declared.stop();

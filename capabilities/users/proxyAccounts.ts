@@ -114,7 +114,10 @@ export class ProxyAccounts {
       cluster.spec.rootAccess === "remote" ? read(names.rootSecret(name)) : undefined,
     ]);
     if (stored && stored.metadata.labels?.[LABEL.cluster] !== name)
-      return this.ports.log?.warn({ cluster: key }, `Secret ${names.proxy(name)} is not ours: delete it`);
+      return this.ports.log?.warn(
+        { cluster: key },
+        `cannot update the ProxySQL accounts because Secret ${names.proxy(name)} does not belong to the cluster; delete that Secret`,
+      );
     const own = [loginIn(app), loginIn(root, true)].flatMap((login) => login ?? []);
     const logins = [...own, ...declared.filter((one) => own.every((other) => other.name !== one.name))];
     const nowMs = this.ports.now().getTime();

@@ -62,10 +62,10 @@ const BAD = "MySQLUser retail/bad";
 const DEEDS: Readonly<Record<string, (w: RefusingAccounts) => void>> = {
   "a new user": (w) => w.user("bad", {}, { finalizers: [] }),
   "a new database": (w) => w.database("bad", {}, { finalizers: [] }),
-  "a user whose addresses change": (w) =>
+  "a user whose connection URLs change": (w) =>
     w.controller.places.note("retail/shop", { ...w.controller.places.get("retail/shop")!, port: 3307 }),
   "a deleted user": (w) => w.remove(BAD),
-  "a deleted user whose account stays": (w) => w.remove(BAD, { deletionPolicy: "retain" }),
+  "a deleted user whose account is retained": (w) => w.remove(BAD, { deletionPolicy: "retain" }),
 };
 
 async function play(w: RefusingAccounts, deed: string): Promise<void> {

@@ -18,7 +18,7 @@ describe("password rotation", () => {
   test.each<{ what: string; due: () => void }>([
     { what: "by age", due: () => void (w.now = new Date("2026-11-22T12:00:00Z")) },
     {
-      what: "when somebody asks for it",
+      what: "on request",
       due() {
         const stored = w.find("MySQLUser retail/api");
         const annotations = { "porpoise.dev/rotate": "2026-11-21T12:30:00Z" };
@@ -137,7 +137,7 @@ describe("the cluster's password policy", () => {
     edit("another one");
     await w.look();
     expect(w.said("MySQLUser retail/api")).toBe(
-      "Pending: The password is too short: the cluster asks for 12 characters (passwords.policy.minLength). Set a longer one in Secret api-mysql.",
+      "Pending: The password in Secret api-mysql is too short. Set one with at least 12 characters, as the cluster's spec.passwords.policy.minLength requires.",
     );
   });
 

@@ -80,7 +80,11 @@ test("accepts the previous password for the overlap after the app Secret is recr
   const logins = await run({});
   expect([letsIn(logins, "another"), letsIn(logins, "first")]).toEqual([true, true]);
   expect(kube.all("Event")).toMatchObject([
-    { message: expect.stringMatching(/^Secret shop-app has a new password, for it was deleted; the former/) },
+    {
+      message: expect.stringMatching(
+        /^Secret shop-app was deleted and has been recreated with a new password\. The previous/,
+      ),
+    },
   ]);
   hours = 25;
   const later = await run({});
@@ -106,6 +110,10 @@ test("reports a recreated system Secret once, from a reconcile that can write", 
   await run({});
   await run({});
   expect(kube.all("Event")).toMatchObject([
-    { message: expect.stringMatching(/^Secret shop-system has new passwords, for it was deleted/) },
+    {
+      message: expect.stringMatching(
+        /^Secret shop-system was deleted and has been recreated with new passwords/,
+      ),
+    },
   ]);
 });

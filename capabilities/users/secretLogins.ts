@@ -46,7 +46,7 @@ async function tellOfSystem(
   const secret = secrets.get(names.systemSecret(name));
   if (!secret) return;
   if (seen.formerOf(secret, cluster.metadata.uid) !== undefined) {
-    const message = `Secret ${secret.metadata.name} has new passwords, for it was deleted; all members take them over within minutes.`;
+    const message = `Secret ${secret.metadata.name} was deleted and has been recreated with new passwords. All members will switch to them within minutes.`;
     const event = eventObject(cluster, { reason: "PasswordsRotated", message }, now);
     // A read-only reconcile throws here, so the next reconcile emits the event.
     await kube.create(event).catch((error: unknown) => {
@@ -110,7 +110,10 @@ async function takeStep(
   );
   await store(context, secret, { password, [HASHES]: JSON.stringify(record), [NEXT]: next });
   if (password !== had || former !== undefined)
-    await tell(context, changeOf(secret, record, former !== undefined));
+    await tell(
+      context,
+      describePasswordChange(secret.metadata.name, { until: record.until, wasDeleted: former !== undefined }),
+    );
   const { name } = secret.metadata;
   return { owner: `Secret ${name}`, name: valueOf(secret, "username"), hashes: record.hashes };
 }
@@ -127,12 +130,6 @@ function isOver(
   const [current = "", former] = stored?.hashes ?? [];
   const isOld = Date.parse(stored?.changedAt ?? "") + HOUR_MS < beforeMs;
   return former === undefined && isOld && isInMysql(current) && isKnownTo(stored, had);
-}
-
-function changeOf({ metadata: { name } }: Secret, { until }: PasswordRecord, wasDeleted: boolean): string {
-  const why = wasDeleted ? ", for it was deleted" : "";
-  const former = until === undefined ? "is refused" : `works until ${until}`;
-  return `Secret ${name} has a new password${why}; the former one ${former}.`;
 }
 
 const tell = (context: Context, message: string): Promise<void> =>

@@ -83,16 +83,21 @@ export async function prepare(around: Surroundings, user: User): Promise<Prepare
   const name = connectionSecret(user);
   const own = user.spec.password;
   if (own?.secretName === name)
-    return missing(`Porpoise writes Secret ${name} itself. Keep your password in another one.`);
+    return missing(
+      `Secret ${name} is managed by Porpoise. Set spec.password.secretName to a different Secret.`,
+    );
   const stored = around.isNew ? undefined : await read(kube, user, name);
   if (stored && !isOurs(stored, user))
     return missing(
-      `Secret ${name} is there already, and not of this MySQLUser. Delete or rename one of them.`,
+      `Secret ${name} already exists and does not belong to this MySQLUser. Delete or rename one of them.`,
     );
   const given = own && (await readOwn(kube, user, own));
   if (typeof given === "object") return given;
-  const short = tooShort(around, { password: given ?? valueOf(stored, "password"), stored });
-  if (short !== undefined) return missing(`${short} in Secret ${own?.secretName ?? name}.`);
+  const minLength = findUnmetMinLength(around, { password: given ?? valueOf(stored, "password"), stored });
+  if (minLength !== undefined)
+    return missing(
+      `The password in Secret ${own?.secretName ?? name} is too short. Set one with at least ${minLength} characters, as the cluster's spec.passwords.policy.minLength requires.`,
+    );
   return withCertificate(around, user, () => bringUpToDate(around, { user, name, stored }, given));
 }
 
@@ -162,22 +167,33 @@ async function tellChange(
   { record, overlapMs }: { readonly record: PasswordRecord; readonly overlapMs: number },
 ): Promise<void> {
   const until = overlapMs === Infinity ? "the next change" : record.until;
-  const former = until === undefined ? "" : `; the former one works until ${until}`;
-  const why = stored ? "" : ", which was gone";
-  const message = `Has a new password in Secret ${name}${why}${former}.`;
+  const message = describePasswordChange(name, { until, wasDeleted: !stored });
   await recordEvents({ kube }, user, [{ reason: "PasswordsRotated", message }], now);
 }
 
+/** `until` is when the previous password stops working, or undefined if there is no overlap. */
+export function describePasswordChange(
+  secret: string,
+  { until, wasDeleted }: { readonly until: string | undefined; readonly wasDeleted: boolean },
+): string {
+  const change = wasDeleted
+    ? `Secret ${secret} was deleted and has been recreated with a new password.`
+    : `Secret ${secret} has a new password.`;
+  return until === undefined
+    ? `${change} The previous password no longer works.`
+    : `${change} The previous password works until ${until}.`;
+}
+
 /** Checks only new passwords, so that adding a policy locks nobody out. */
-function tooShort(
+function findUnmetMinLength(
   { passwords }: Surroundings,
   { password, stored }: { readonly password: string; readonly stored: Secret | undefined },
-): string | undefined {
-  const least = passwords?.policy?.minLength ?? 0;
+): number | undefined {
+  const minLength = passwords?.policy?.minLength ?? 0;
   const count = [...password].length;
-  if (count === 0 || count >= least || isKnownTo(parseRecord(valueOf(stored, HASHES)), password))
+  if (count === 0 || count >= minLength || isKnownTo(parseRecord(valueOf(stored, HASHES)), password))
     return undefined;
-  return `The password is too short: the cluster asks for ${least} characters (passwords.policy.minLength). Set a longer one`;
+  return minLength;
 }
 
 /**
@@ -220,7 +236,10 @@ async function readOwn(
   const label = userLabel(user);
   if (secret?.metadata.labels?.[LABEL.user] !== label)
     return missing(
-      `Waits for Secret ${secretName} with label ${LABEL.user}=${label}: without it no Secret is read.`,
+      `Waiting for Secret ${secretName} with the label ${LABEL.user}=${label}. Create the Secret, or add the label to allow this MySQLUser to read it.`,
     );
-  return valueOf(secret, key) || missing(`Secret ${secretName} has no ${key}. Add it.`);
+  return (
+    valueOf(secret, key) ||
+    missing(`Key "${key}" of Secret ${secretName} is missing or empty. Store the password there.`)
+  );
 }

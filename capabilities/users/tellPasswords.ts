@@ -48,7 +48,10 @@ export class ToldAgents {
       members.map((address) =>
         tellOne(address).catch((error: unknown) => {
           if (error instanceof OldAgent) return;
-          this.log?.warn({ agent: address.host, error: errorText(error) }, "passwords not told");
+          this.log?.warn(
+            { agent: address.host, error: errorText(error) },
+            "failed to send account passwords to the agent",
+          );
         }),
       ),
     );
