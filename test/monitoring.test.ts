@@ -1,5 +1,5 @@
 /**
- * docs/monitoring.md names every metric that the processes expose, with type and labels, and no other;
+ * Checks that docs/monitoring.md lists exactly the exposed metrics with their types and labels, and that
  * docs/troubleshooting.md does the same for events.
  */
 import { readFileSync } from "node:fs";
@@ -23,7 +23,7 @@ interface Described {
   readonly labels: readonly string[];
 }
 
-/** What a table of the document says. */
+/** Parses the table that follows the given introduction. */
 function documented(title: string): Described[] {
   const part = doc.split(`${title}:\n`)[1]?.split(/\n\n(?!\|)/)[0] ?? "";
   return part
@@ -47,7 +47,7 @@ async function exposed(registry: Registry): Promise<Described[]> {
 
 const byName = (some: readonly Described[]) => [...some].sort((a, b) => a.name.localeCompare(b.name));
 
-test("the controller's", async () => {
+test("the manual lists exactly the controller's metrics", async () => {
   const { registry } = makeMetrics({
     depth: () => 0,
     oldestMs: () => 0,
@@ -57,12 +57,12 @@ test("the controller's", async () => {
   expect(byName(documented("Of the controller"))).toEqual(byName(await exposed(registry)));
 });
 
-test("admission's", async () => {
+test("the manual lists exactly the admission metrics", async () => {
   const { registry } = new AdmissionMetrics(() => 0);
   expect(byName(documented("Of admission"))).toEqual(byName(await exposed(registry)));
 });
 
-test("the rest are those of the process, and all are served", async () => {
+test("the metrics endpoint serves only Porpoise, process and Node.js metrics", async () => {
   const monitor = new Monitor();
   monitor.expose(
     makeMetrics({ depth: () => 3, oldestMs: () => 0, watches: () => [], namespaces: () => [] }).registry,
@@ -74,7 +74,7 @@ test("the rest are those of the process, and all are served", async () => {
   expect(text).toContain("\nporpoise_queue_depth 3\n");
 });
 
-/** What an exposition shows: labels from its samples, so each metric with labels needs one. */
+/** Reads labels from samples, so every labelled metric needs at least one sample. */
 function shown(text: string): Described[] {
   return [...text.matchAll(/^# TYPE (\S+) (\S+)/gm)].map(([, name = "", type = ""]) => {
     const [, sample = ""] = new RegExp(`^${name}(?:_bucket)?\\{(.*?)\\}`, "m").exec(text) ?? [];
@@ -83,7 +83,7 @@ function shown(text: string): Described[] {
   });
 }
 
-test("the members'", async () => {
+test("the manual lists exactly the agent's metrics", async () => {
   const externalAcknowledgers = [{ user: "cdc", host: "10.0.0.9", at: "2026-01-01T00:00:00Z" }];
   const metrics = createMetrics({
     status: () =>
@@ -110,7 +110,7 @@ const NOT_YET = [
   ...["Granted", "Revoked", "Dropped", "Accepted", "Reverted"],
 ];
 
-test("every event, with its type", () => {
+test("the manual lists every emitted event with its type", () => {
   const rows = [...read("troubleshooting.md").matchAll(/^\| (`[A-Z].*?) +\| (Normal|Warning) +\|/gm)];
   const told = rows.flatMap(([, reasons = "", type = ""]) =>
     [...reasons.matchAll(/`(\w+)`/g)].map(([, reason = ""]) => [reason, type]),

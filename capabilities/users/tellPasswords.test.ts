@@ -1,4 +1,4 @@
-/** Every member's agent learns the passwords of declared accounts, and nobody else does. */
+/** The passwords of MySQLUsers must reach every member's agent and appear nowhere else. */
 import { beforeEach, expect, test } from "vitest";
 import { isHashOf } from "../../api/mysql/passwordHash";
 import { LEADER, PlayedAccounts } from "../../testkit/controller/playedAccounts";
@@ -18,10 +18,9 @@ beforeEach(() => {
   });
 });
 
-/** What the replica's agent was told. */
 const told = (): [string, string][] => Object.entries(w.agents.passwords.get(REPLICA.host) ?? {});
 
-test("by their hashes, as soon as they are made, and before the account is", async () => {
+test("sends passwords, keyed by hash, to all agents before the account is created", async () => {
   w.user("api");
   const { putAccounts } = w.agents;
   w.agents.putAccounts = (address, credentials, wanted) => {
@@ -35,7 +34,7 @@ test("by their hashes, as soon as they are made, and before the account is", asy
   expect(JSON.stringify(w.find("MySQLUser retail/api"))).not.toContain(password);
 });
 
-test("once; an agent that has started again is told all of them", async () => {
+test("sends each password once, and all of them again after an agent restarts", async () => {
   w.user("api");
   w.user("other");
   await w.look();
@@ -48,13 +47,13 @@ test("once; an agent that has started again is told all of them", async () => {
   expect(told()).toHaveLength(2);
 });
 
-test("not those of accounts that come with TLS alone", async () => {
+test("does not send the password of an account that requires TLS", async () => {
   w.user("api", { require: "ssl" });
   await w.look();
   expect(told()).toEqual([]);
 });
 
-test("an agent that does not answer stops nobody", async () => {
+test("an unresponsive agent does not block account creation", async () => {
   w.agents.putPasswords = () => Promise.reject(new Error("no answer in time"));
   w.user("api");
   await w.look();

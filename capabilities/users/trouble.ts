@@ -1,6 +1,6 @@
 /**
- * What Kubernetes did not do for one object. It stops that object alone, and its condition says it in
- * Kubernetes' own words. Pure.
+ * Describes a failed Kubernetes API request for one MySQLUser or MySQLDatabase. It blocks only that resource,
+ * whose condition quotes Kubernetes' message.
  */
 import type { Reason } from "../../api/kinds/conditions";
 import { errorText } from "../../api/kinds/errorText";
@@ -9,14 +9,11 @@ import { refusalOf } from "../../kube/errors";
 export interface Trouble {
   readonly reason: Reason;
   readonly message: string;
-  /**
-   * It may be over at the next try: an account that is in MySQL as written is not called anything else for
-   * it.
-   */
+  /** Set if the failure may be transient, in which case an up-to-date resource stays Ready. */
   readonly isPassing?: true;
 }
 
-/** `failures`: how often in a row, this one too. */
+/** `failures` counts consecutive failures, including this one. */
 export function troubleOf(error: unknown, failures = 1): Trouble {
   const refusal = refusalOf([error]);
   if (refusal) return refusal;
@@ -27,5 +24,5 @@ export function troubleOf(error: unknown, failures = 1): Trouble {
 const FIRST_MS = 5_000;
 const MOST_MS = 60_000;
 
-/** Thousands may be refused for one cause: each is tried again after so long. */
+/** Each resource backs off, because one cause can make thousands of them fail. */
 export const pauseMs = (failures: number): number => Math.min(MOST_MS, FIRST_MS * 2 ** (failures - 1));

@@ -1,6 +1,6 @@
 /**
- * Works on the objects of one look, a few side by side. What Kubernetes refuses for one of them stops that
- * one alone: its status says so, and the look goes on.
+ * Processes the resources of one reconcile with limited concurrency. A failure is written to the affected
+ * resource's status, and the others continue.
  */
 import { errorText } from "../../api/kinds/errorText";
 import type { Log } from "../../kube/log";
@@ -8,21 +8,19 @@ import type { RunResult } from "../run/queue";
 import { keyOf, type Declared } from "./kind";
 import { troubleOf, type Trouble } from "./trouble";
 
-/** Objects that are worked on side by side. */
 const TOGETHER = 8;
-/** After something was refused. */
 export const TROUBLED_MS = 10_000;
 
 export class Turns {
   private readonly failed = new Map<string, string>();
 
-  /** `complain` writes it into the object's status. */
+  /** `reportFailure` writes a failure to the resource's status. */
   constructor(
     private readonly complain: (object: Declared, trouble: Trouble) => Promise<void>,
     private readonly log?: Log,
   ) {}
 
-  /** @returns the results of those that nothing was in the way of, in their order */
+  /** Returns the results of the successful calls, in input order. */
   async each<T extends Declared, R>(all: readonly T[], work: (one: T) => Promise<R>): Promise<readonly R[]> {
     const results: R[][] = all.map(() => []);
     const queue = all.entries();
@@ -37,7 +35,7 @@ export class Turns {
     return results.flat();
   }
 
-  /** When to look again because of what failed; one line of the log tells of all. */
+  /** Logs one line for all failures and returns the requeue delay, if there were any. */
   end(): RunResult | undefined {
     const [first] = this.failed;
     if (!first) return undefined;
@@ -51,6 +49,6 @@ export class Turns {
 
   private async fail(object: Declared, error: unknown): Promise<void> {
     this.failed.set(keyOf(object), errorText(error));
-    await this.complain(object, troubleOf(error)).catch(() => undefined); // The log has it.
+    await this.complain(object, troubleOf(error)).catch(() => undefined); // finish() logs the failure.
   }
 }

@@ -1,13 +1,12 @@
-/** What label porpoise.dev/user of a Secret says: the name of its MySQLUser. Pure. */
+/** The value of the `porpoise.dev/user` label, which ties a Secret to its MySQLUser. */
 import { createHash } from "node:crypto";
 import type { KubeObject } from "../../kube/objects";
 
-/** Kubernetes takes no longer value. */
 const LONGEST = 63;
 
 /**
- * Of a name that is too long: its beginning and a digest. No object's name has the sign between them, so none
- * is taken for another.
+ * Shortens a long name to a prefix and a digest. Object names cannot contain the underscore between them, so
+ * the result never equals another MySQLUser's name.
  */
 export function userLabel({ metadata: { name } }: Pick<KubeObject, "metadata">): string {
   if (name.length <= LONGEST) return name;
@@ -15,5 +14,4 @@ export function userLabel({ metadata: { name } }: Pick<KubeObject, "metadata">):
   return `${name.slice(0, LONGEST - digest.length - 1)}_${digest}`;
 }
 
-/** It stands for a longer name. */
 export const isShortened = (label: string): boolean => label.includes("_");

@@ -1,7 +1,4 @@
-/**
- * An account whose object is deleted while its cluster is away, and what becomes of it when the cluster is
- * back.
- */
+/** Tests MySQLUsers that are deleted while their cluster does not exist but its volumes are retained. */
 import { beforeEach, expect, test } from "vitest";
 import { clusterLabels } from "../../api/kinds/labels";
 import { LEADER, PlayedAccounts } from "../../testkit/controller/playedAccounts";
@@ -22,7 +19,7 @@ beforeEach(async () => {
   w.kube.put({ apiVersion: "v1", kind: "Secret", metadata, data: { password: btoa("x") } } as Secret);
 });
 
-/** It is in MySQL; then its cluster goes, and the volumes stay. */
+/** Creates an account, then deletes its cluster and retains the volumes. */
 async function leaveBehind(spec = {}): Promise<void> {
   w.user("late", spec);
   await w.look();
@@ -47,7 +44,7 @@ async function comeBack(): Promise<void> {
 
 const events = (): unknown[] => w.kube.all("Event").map((event) => (event as { message?: string }).message);
 
-test("it goes at once, and is dropped when the cluster is back over its volumes", async () => {
+test("deletes the MySQLUser immediately and drops its account when the cluster is recreated", async () => {
   await leaveBehind();
   await remove();
   expect(w.find("MySQLUser retail/late")).toBeUndefined();
@@ -62,7 +59,7 @@ test("it goes at once, and is dropped when the cluster is back over its volumes"
   expect(secret().data).toEqual({ password: btoa("x") });
 });
 
-test("one that has an object again is that object's", async () => {
+test("cancels a pending drop when the MySQLUser is recreated", async () => {
   await leaveBehind();
   await remove();
   w.user("late");
@@ -72,13 +69,13 @@ test("one that has an object again is that object's", async () => {
   expect(events()).toEqual([]);
 });
 
-test("deletionPolicy: retain leaves it", async () => {
+test("records no pending drop with deletionPolicy: retain", async () => {
   await leaveBehind({ deletionPolicy: "retain" });
   await remove();
   expect(withdrawnIn(secret())).toEqual([]);
 });
 
-test("an object whose account cannot be noted waits, and says why", async () => {
+test("keeps the MySQLUser and reports the error if the drop cannot be recorded", async () => {
   await leaveBehind();
   const { patch } = w.kube;
   w.kube.patch = async (ref, change) => {
@@ -92,7 +89,7 @@ test("an object whose account cannot be noted waits, and says why", async () => 
   expect([w.find("MySQLUser retail/late"), withdrawnIn(secret()).length]).toEqual([undefined, 1]);
 });
 
-test("a Secret of one's own is not written; an event says that the account stays", async () => {
+test("does not write to a user-managed system Secret, and warns that the account remains", async () => {
   w.kube.put({ ...secret(), metadata: { name: "shop-system", namespace: "retail" } });
   await leaveBehind();
   await remove();

@@ -1,7 +1,7 @@
 /**
- * Accounts whose MySQLUser was deleted while their cluster was away. They are noted in the Secret
- * `<c>-system`, which stays as long as the volumes, and dropped when the cluster is back over these. Nothing
- * else is taken for a wish to drop an account.
+ * Tracks accounts whose MySQLUser was deleted while their cluster did not exist. They are recorded in the
+ * `<cluster>-system` Secret, which is retained with the volumes, and dropped when the cluster is recreated on
+ * those volumes. A missing MySQLUser alone never causes a drop.
  */
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { WantedUser } from "../../api/wire/users";
@@ -17,13 +17,12 @@ import { isUser, ownerOf, type Declared, type User } from "./kind";
 
 export interface Withdrawn {
   readonly owner: string;
-  /** In MySQL. */
+  /** The account name in MySQL. */
   readonly name: string;
 }
 
 type Notes = Pick<Kube, "get" | "patch">;
 
-/** Of the Secret. */
 const KEY = "withdrawn-accounts";
 
 export function withdrawnIn(secret: Secret | undefined): readonly Withdrawn[] {
@@ -34,7 +33,7 @@ export function withdrawnIn(secret: Secret | undefined): readonly Withdrawn[] {
   });
 }
 
-/** Whether the volumes of a cluster that is away may have its account: only then did a primary say so. */
+/** Retained volumes can hold the account only if a primary once reported its hosts. */
 export const isLeftBehind = (object: Declared): object is User =>
   isUser(object) && !stays(object) && (object.status?.hosts ?? []).length > 0;
 
@@ -43,15 +42,16 @@ const systemSecret = (namespace: string, cluster: string): Ref => ({
 });
 
 /**
- * `users`: of one cluster. @returns those that cannot be noted, for the Secret is a person's own @throws
- * KubeError
+ * All `users` must belong to one cluster. Returns those that could not be recorded because the Secret is
+ * user-managed.
+ * @throws KubeError
  */
 export async function noteWithdrawn(kube: Notes, users: readonly User[]): Promise<readonly User[]> {
   const [first] = users;
   if (!first) return [];
   const { cluster } = first.spec;
   const secret = await kube.get<Secret>(systemSecret(clusterNamespaceOf(first), cluster));
-  // No volumes have stayed without it.
+  // Without the Secret, no volumes were retained.
   if (!secret) return [];
   if (secret.metadata.labels?.[LABEL.cluster] !== cluster) return users;
   const noted = users.map((user) => ({ owner: ownerOf(user), name: accountName(user) }));
@@ -60,7 +60,10 @@ export async function noteWithdrawn(kube: Notes, users: readonly User[]): Promis
   return [];
 }
 
-/** @returns those that were noted until now @throws KubeError */
+/**
+ * Returns the entries that were removed.
+ * @throws KubeError
+ */
 export async function forgetWithdrawn(
   kube: Notes,
   [namespace, cluster]: readonly [string, string],
@@ -89,7 +92,7 @@ async function write(kube: Notes, secret: Secret, noted: readonly Withdrawn[]): 
   await kube.patch(refOf(secret), { metadata: { resourceVersion }, data: { [KEY]: value } });
 }
 
-/** Who has an object again has the account again: the agent is told of the others. */
+/** Skips accounts whose MySQLUser has been recreated. */
 export function withdrawnUsers(
   withdrawn: readonly Withdrawn[],
   objects: readonly Declared[],
@@ -104,7 +107,7 @@ const toDrop = ({ owner, name }: Withdrawn): WantedUser => ({
   limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
 });
 
-/** Of whom nothing is left to be done: gone from MySQL, or an object's again. */
+/** Finds the accounts that have been `dropped`, or `taken` over by a recreated MySQLUser. */
 export function settledAmong(
   withdrawn: readonly Withdrawn[],
   objects: readonly Declared[],
