@@ -54,12 +54,14 @@ test("the manual lists exactly the controller's metrics", async () => {
     watches: () => [],
     namespaces: () => [],
   });
-  expect(byName(documented("Of the controller"))).toEqual(byName(await exposed(registry)));
+  expect(byName(documented("The controller exports these metrics"))).toEqual(byName(await exposed(registry)));
 });
 
 test("the manual lists exactly the admission metrics", async () => {
   const { registry } = new AdmissionMetrics(() => 0);
-  expect(byName(documented("Of admission"))).toEqual(byName(await exposed(registry)));
+  expect(byName(documented("The admission pods export these metrics"))).toEqual(
+    byName(await exposed(registry)),
+  );
 });
 
 test("the metrics endpoint serves only Porpoise, process and Node.js metrics", async () => {
@@ -101,7 +103,7 @@ test("the manual lists exactly the agent's metrics", async () => {
   });
   metrics.traffic.verb("fence", "ok", 0.015);
   metrics.traffic.message("heartbeat", "in");
-  expect(byName(documented("Of each member"))).toEqual(byName(shown(await metrics.text())));
+  expect(byName(documented("Each agent exports these metrics"))).toEqual(byName(shown(await metrics.text())));
 });
 
 /** Of what is not supported yet; nothing writes them. */

@@ -17,12 +17,11 @@ export interface Trouble {
 export function troubleOf(error: unknown, failures = 1): Trouble {
   const refusal = refusalOf([error]);
   if (refusal) return refusal;
-  const message = `Waits for Kubernetes, and tries again: ${errorText(error)}`;
+  const message = `A Kubernetes API request failed and will be retried: ${errorText(error)}`;
   return { reason: "Unreachable", message, ...(failures === 1 && { isPassing: true }) };
 }
 
-const FIRST_MS = 5_000;
-const MOST_MS = 60_000;
+const RETRY_BACKOFF = { initialMs: 5_000, maxMs: 60_000 };
 
 /** Each resource backs off, because one cause can make thousands of them fail. */
-export const pauseMs = (failures: number): number => Math.min(MOST_MS, FIRST_MS * 2 ** (failures - 1));
+export const pauseMs = (failures: number): number => computeBackoffMs(RETRY_BACKOFF, failures - 1);

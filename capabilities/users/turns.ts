@@ -42,7 +42,7 @@ export class Turns {
     const [object, error] = first;
     this.log?.warn(
       { object, error, objects: this.failed.size },
-      "declared accounts: not all objects are done",
+      "failed to reconcile some accounts or databases, will retry",
     );
     return { requeueAfterMs: TROUBLED_MS };
   }

@@ -54,7 +54,7 @@ test("deletes the MySQLUser immediately and drops its account when the cluster i
     { owner: "retail/late", name: "late", present: false, adopt: false },
   ]);
   expect(events()).toContainEqual(
-    "Accounts whose objects were deleted while the cluster was away are not in MySQL any more: late (MySQLUser retail/late).",
+    "Dropped the accounts of MySQLUsers that were deleted while the cluster did not exist: late (MySQLUser retail/late).",
   );
   expect(secret().data).toEqual({ password: btoa("x") });
 });
@@ -94,5 +94,9 @@ test("does not write to a user-managed system Secret, and warns that the account
   await leaveBehind();
   await remove();
   expect(withdrawnIn(secret())).toEqual([]);
-  expect(events()).toEqual([expect.stringMatching(/^late stays in the volumes of shop: .* is your own/)]);
+  expect(events()).toEqual([
+    expect.stringMatching(
+      /^Account late remains on the retained volumes of cluster shop\. .* is not managed by Porpoise/,
+    ),
+  ]);
 });
