@@ -1,7 +1,7 @@
 /**
- * `make fuzz`: spoilt input for every parser, each in a worker with little memory and a watch on its time.
- * MINUTES=1 for all together, SEED=1 is where the inputs begin, TARGET=name is one alone. What fails lies in
- * out/fuzz, and is repeated by `make fuzz TARGET=name SEED=n COUNT=1`.
+ * `make fuzz`: feeds mutated input to every parser, in a worker with memory and time limits. MINUTES=1 is the
+ * total duration, SEED=1 is the first seed, and TARGET=name selects one parser. Failing inputs are saved in
+ * out/fuzz. Reproduce one with `make fuzz TARGET=name SEED=n COUNT=1`.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,11 +11,9 @@ import { TARGETS } from "./targets";
 import type { Task, Tried } from "./worker";
 
 const OUT = join(__dirname, "../../out/fuzz");
-/** The samples have some kilobytes. */
+/** The samples are only a few kilobytes each. */
 const HEAP_MB = 128;
-/**
- * An input takes less than a millisecond; what takes so long never ends, also on a machine with much to do.
- */
+/** An input normally takes less than a millisecond, so this indicates a hang even on a busy machine. */
 const HANGS_MS = 30_000;
 const LOOK_MS = 500;
 
@@ -28,7 +26,7 @@ function setting(name: string, otherwise: number): number {
 
 type Settings = Pick<Task, "from" | "most" | "ms">;
 
-/** One worker for all of them; one that dies or hangs is followed by another for the rest. */
+/** Runs all targets in one worker. If it crashes or hangs, a new worker runs the remaining targets. */
 async function runAll(
   names: readonly string[],
   settings: Settings,
@@ -40,7 +38,7 @@ async function runAll(
   }
 }
 
-/** @returns how many of them have been tried */
+/** Returns the number of targets that passed or failed. */
 function runSome(
   targets: readonly string[],
   settings: Settings,

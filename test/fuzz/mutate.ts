@@ -1,10 +1,7 @@
-/**
- * Spoils a sample as files and messages are spoilt: flipped bits, cut ends, parts that come twice, numbers
- * out of range.
- */
+/** Corrupts samples in realistic ways: bit flips, truncation, repeated sections and out-of-range numbers. */
 import type { Random } from "../../testkit/random";
 
-/** What parsers stumble over. */
+/** Tokens that often break parsers. */
 const WORDS = [
   ...["", "0", "-1", "1e999", "9007199254740993", "18446744073709551615", "99999999999999999999", "0x10"],
   ...[
@@ -81,7 +78,7 @@ const CHANGES: readonly Change[] = [
   },
 ];
 
-/** One of the samples with one to six changes; the same `random` makes the same. */
+/** Applies one to six mutations to a random sample. The result depends only on `random`. */
 export function mutated(samples: readonly Buffer[], random: Random): Buffer {
   let bytes = pick(random, samples);
   for (let left = 1 + whole(random, 6); left > 0; left -= 1)
@@ -107,7 +104,7 @@ const VALUES = [
   { a: 1 },
 ];
 
-/** JSON with one of its values, names or items changed: what is well written, and wrong. */
+/** Changes or deletes values in a JSON sample, which stays syntactically valid. */
 export function mutatedJson(samples: readonly Buffer[], random: Random): Buffer {
   const root: unknown = JSON.parse(pick(random, samples).toString());
   for (let left = 1 + whole(random, 3); left > 0; left -= 1) change(root, random);

@@ -1,4 +1,4 @@
-/** Well-formed input of each parser: what is spoilt begins with it. */
+/** Valid inputs for each parser, from which the fuzzer derives its mutations. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Buffer } from "node:buffer";
@@ -41,7 +41,7 @@ export const BINARY_LOGS = [
 ].map((log) => log.subarray(0, 20_000));
 export const ENCRYPTED_LOGS = [file("agent/binlog/testdata/encrypted.000001").subarray(0, 2_000)];
 
-/** What a server sends: each event in a packet of its own, behind a byte that says all is well. */
+/** Replication streams: each event is in its own packet, preceded by an OK byte. */
 export const STREAMS = BINARY_LOGS.map((log) => {
   const packets: Buffer[] = [];
   for (let at = 4; at + 19 <= log.length;) {

@@ -1,6 +1,6 @@
 /**
- * Every parser of ours, with what must hold whatever it is given: it answers, or refuses by a sentence of its
- * own. Where a value can be had in a second way, both agree.
+ * The fuzz targets cover every Porpoise parser. For any input, a parser must return a value or throw a
+ * descriptive error. Where a value can be computed in two ways, both must agree.
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -41,14 +41,13 @@ import { checkSpoiltTablespace, spoilTablespace } from "./tablespaces";
 
 export interface Target {
   readonly name: string;
-  /** The next input. */
   readonly spoil: (random: Random) => Buffer;
-  /** @throws a refusal, which is fine; anything else is a fault */
+  /** May reject the input with a descriptive error. Any other exception is a bug. */
   readonly read: (input: Buffer) => unknown;
 }
 
 const bytes = (from: readonly Buffer[]) => (random: Random) => mutated(from, random);
-/** Half of them are still JSON. */
+/** Half of the generated inputs are still valid JSON. */
 const json = (from: readonly Buffer[]) => (random: Random) =>
   random() < 0.5 ? mutatedJson(from, random) : mutated(from, random);
 
@@ -63,7 +62,7 @@ function gtidSet(text: string): void {
   assert(containsGtid(set, half), "a set lacks a part of itself");
 }
 
-/** By digits alone, for what has no exponent. */
+/** A reference parser for integer quantities without an exponent. */
 function slowly(text: string): bigint | undefined {
   const found = /^\+?(\d+)(Ki|Mi|Gi|Ti|Pi|Ei)?$/.exec(text);
   if (found === null) return undefined;
@@ -104,7 +103,6 @@ async function outcomeOf(read: () => unknown): Promise<Outcome> {
   }
 }
 
-/** What comes in large chunks and in small ones is the same. */
 async function whateverTheChunks(read: (size: number) => unknown): Promise<void> {
   same(
     await outcomeOf(() => read(7)),
@@ -122,7 +120,7 @@ async function gathered(source: AsyncIterable<unknown>): Promise<unknown[]> {
 const textOf = async (source: AsyncIterable<Buffer>): Promise<string> =>
   Buffer.concat((await gathered(source)) as Buffer[]).toString("latin1");
 
-/** Events as a server sends them. Their bytes may come in other pieces. */
+/** Passed-through bytes may be split differently, so they are concatenated before comparison. */
 async function stream(sent: Buffer): Promise<void> {
   await whateverTheChunks(async (size) => {
     const reader = new EventReader();
@@ -135,7 +133,7 @@ async function stream(sent: Buffer): Promise<void> {
   });
 }
 
-/** The slow log and the general log. */
+/** Checks the parsers of the slow query log and the general log. */
 async function mysqlLogs(log: Buffer): Promise<void> {
   for (const begin of [() => new SlowLog(), () => new GeneralLog()])
     await whateverTheChunks(async (size) => {
@@ -166,8 +164,8 @@ const STATES = [
 ];
 
 /**
- * A message that is well-formed is understood. What breaks the protocol itself is a bug of its sender, and
- * told as one.
+ * The Raft core must handle every well-formed message. A protocol violation is a bug in the sender, and must
+ * be reported as one.
  */
 function message(body: Buffer): void {
   const parsed = parseMessage(JSON.parse(body.toString()), K);
@@ -197,7 +195,7 @@ function keyring(text: string): void {
 const asText = (read: (text: string) => unknown) => (input: Buffer) => read(input.toString());
 const asJson = (read: (body: unknown) => unknown) => (input: Buffer) => read(JSON.parse(input.toString()));
 
-/** Written again in quotes, each option is the same. */
+/** Each option must keep its value when it is written with quotes and parsed again. */
 function optionFile(input: Buffer): void {
   const { options } = parseOptionFile(savedText(input), "9.7");
   const plain = options.filter(({ name, value }) => typeof value === "string" && /^[\w.]+$/.test(name));
@@ -269,10 +267,12 @@ export const TARGETS: readonly Target[] = [
   { name: "mysql-logs", spoil: bytes(samples.MYSQL_LOGS), read: mysqlLogs },
 ];
 
-/** What JavaScript says of itself is no refusal: nobody reads from it what is wrong with a file. */
+/**
+ * Built-in errors do not count as rejections, because they do not tell the user what is wrong with a file.
+ */
 const UNCLEAR = [TypeError, RangeError, ReferenceError, SyntaxError, assert.AssertionError];
 
-/** @throws the error itself, when it is a fault of ours */
+/** Rethrows the error if it indicates a parser bug. */
 export function assertClear(error: unknown): void {
   const isOurs =
     error instanceof Error && error.message !== "" && !UNCLEAR.some((kind) => error instanceof kind);

@@ -1,6 +1,6 @@
 /**
- * Tries inputs one after the other, and writes down which one it is at: who watches it can end it, and knows
- * why.
+ * Runs inputs sequentially and publishes the current seed, so that the main thread can terminate a hung
+ * worker and report its input.
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { random } from "../../testkit/random";
@@ -8,13 +8,13 @@ import { assertClear, TARGETS, type Target } from "./targets";
 
 export interface Task {
   readonly targets: readonly string[];
-  /** First seed of each. */
+  /** The first seed for each target. */
   readonly from: number;
-  /** Inputs for each. */
+  /** The maximum number of inputs per target. */
   readonly most: number;
-  /** Time for each. */
+  /** The time limit per target. */
   readonly ms: number;
-  /** [seed under way, inputs tried] */
+  /** Shared progress: [current seed, number of inputs tried]. */
   readonly at: Int32Array;
 }
 
@@ -26,7 +26,7 @@ export interface Tried {
 
 const { targets, from, most, ms, at } = workerData as Task;
 
-/** @returns what it says when it fails and should not */
+/** Returns the stack trace if the input reveals a bug. */
 async function faultOf({ spoil, read }: Target, seed: number): Promise<string | undefined> {
   try {
     await read(spoil(random(seed)));

@@ -1,4 +1,4 @@
-/** One fault, and the verdict on it. */
+/** Injects one fault into a cluster behind proxies, and checks the result. */
 import { errorText } from "../../testkit/errors";
 import { random } from "../../testkit/random";
 import { sleep, waitUntil } from "../../testkit/waits";
@@ -29,9 +29,9 @@ export interface Lab {
 }
 
 export interface Verdict {
-  /** Empty = all is well. */
+  /** The failed checks. Empty if the incident passed. */
   readonly wrong: readonly string[];
-  /** Another member leads now. */
+  /** The primary has changed. */
   readonly hasMoved: boolean;
 }
 
@@ -64,7 +64,7 @@ export async function runIncident(lab: Lab, plan: Plan): Promise<Verdict> {
   }
 }
 
-/** What is wrong with each proxy, under its name. */
+/** Checks each proxy, and prefixes each failure with the proxy's type. */
 async function ofEach(
   { fronts }: Lab,
   judge: (front: Front) => Promise<readonly string[]>,
@@ -76,7 +76,9 @@ async function ofEach(
   return (await Promise.all(all)).flat();
 }
 
-/** From the fault to its end. A primary that is away stays so until its clients are judged. */
+/**
+ * Injects and undoes the fault. A failed primary stays down until its clients' connections have been checked.
+ */
 async function disturb(lab: Lab, plan: Plan, primary: Member): Promise<readonly string[]> {
   const { cluster } = lab;
   const { programs, awayMs, lastsMs, fault, victim } = plan;
@@ -121,7 +123,7 @@ async function leaderOf(cluster: Cluster): Promise<Leader> {
   return leader;
 }
 
-/** Of the crowd. A count during which there was an election says nothing of whose they are. */
+/** Checks the persistent connections. Retries if an election during the count made it meaningless. */
 async function misplaced(cluster: Cluster, { crowd }: Front): Promise<readonly string[]> {
   for (let tries = 0; tries < 3; tries += 1) {
     const { term, uuid } = await leaderOf(cluster);
@@ -131,7 +133,7 @@ async function misplaced(cluster: Cluster, { crowd }: Front): Promise<readonly s
   return ["elections go on without a fault: try a higher ELECTION_MS"];
 }
 
-/** Acknowledged rows that the primary lacks, since the run began. */
+/** Returns the rows acknowledged since the start of the run that are missing on the primary. */
 export async function lostRows(cluster: Cluster, { drivers }: Front): Promise<readonly string[]> {
   const acknowledged = drivers.acknowledged();
   const rows = await cluster.onPrimary((primary) => primary.sql(ROWS), WHOLE_MS);

@@ -1,8 +1,8 @@
 /**
- * `make proxy-faults [PROXY=haproxy,router] [N=50] [SEED=1] [FROM=12] [FAULT=…] [TOPOLOGY=…]`: real members
- * behind real proxies, the programs of docs/drivers.md in front of each, and random faults of members and
- * proxies. After each one no acknowledged row is lost, no connection is on a wrong member, and every program
- * writes on. The first bad verdict ends the run; out/proxy-faults-failure/ then has the logs.
+ * `make proxy-faults [PROXY=haproxy,router] [N=50] [SEED=1] [FROM=12] [FAULT=…] [TOPOLOGY=…]`: injects random
+ * faults into real members and proxies while the example clients of docs/drivers.md use each proxy. After
+ * each fault, no acknowledged row may be lost, no connection may be on the wrong member, and every client
+ * must keep writing. The first failed incident stops the run and saves logs in out/proxy-faults-failure/.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -25,7 +25,7 @@ import { runAll, type Run } from "./run";
 const ROOT = join(__dirname, "..", "..");
 const BUNDLES = { agent: "agent/main.ts", supervisor: "agent/supervisor/main.ts", guide: "proxy/main.ts" };
 
-/** They stand side by side before one cluster, and so have the same faults. */
+/** All selected proxies front the same cluster, so they experience the same faults. */
 function readTypes(): readonly ProxyType[] {
   const text = process.env["PROXY"] || "haproxy,router";
   const known = Object.keys(PROXIES) as ProxyType[];
@@ -48,12 +48,12 @@ async function readRun(): Promise<Run> {
 
 async function main(): Promise<void> {
   const topology = choice<"raft" | "async" | "group">("TOPOLOGY", "raft", { raft: 1, async: 1, group: 1 });
-  // Beside so many programs agents stall for seconds, and must not change the primary by that alone.
+  // With so many processes, agents stall for seconds. That alone must not cause a failover.
   const electionTimeoutMs = setting("ELECTION_MS", 3_000);
   const run = await readRun();
   const directory = insideDirectory();
   if (directory === undefined) {
-    // The namespaces have no way out.
+    // Download these first, because the namespaces have no external network access.
     await installMysqlPackage();
     await HAPROXY.install();
     if (run.types.includes("router")) await ROUTER.install();
@@ -71,7 +71,7 @@ async function main(): Promise<void> {
     heartbeatMs: Math.round(electionTimeoutMs / 8),
     env: { [LOCAL_ENV.peerTimeoutMs]: String(electionTimeoutMs / 2) },
   };
-  // The namespaces end with this process, and with them all that still runs there.
+  // Exiting destroys the namespaces and every process in them.
   process.exit((await runAll(shared, run)) ? 0 : 1);
 }
 

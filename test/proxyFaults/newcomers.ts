@@ -1,4 +1,4 @@
-/** New connections at the doors for writes, all the time: none may be led to a replica. */
+/** Continuously opens connections to the proxy's write ports, and checks that none reaches a replica. */
 import { PROXY_PORTS } from "../../api/wire/proxy";
 import { sleep } from "../../testkit/waits";
 import { behind, enter, type Behind, type DoorName } from "../process/crowd";
@@ -6,14 +6,13 @@ import type { Pod } from "./pod";
 
 const PAUSE_MS = 500;
 
-/** Who answers a new connection. @throws when nobody does */
+/** Returns the server that a new connection reaches. Throws if the connection fails. */
 export async function visit(host: string, door: DoorName): Promise<Behind> {
   const connection = await enter(host, door);
   return behind(connection, door).finally(() => connection.destroy());
 }
 
 export class Newcomers {
-  /** Those that were answered, and judged. */
   answered = 0;
   readonly wrong: string[] = [];
   private isOver = false;
@@ -33,7 +32,7 @@ export class Newcomers {
     for (; !this.isOver; await sleep(PAUSE_MS)) {
       const cameAt = performance.now();
       const found = await visit(this.pod.host, door).catch(() => undefined);
-      // A Service would have led it to another pod.
+      // A Service would not route connections to a pod that is not ready.
       if (found === undefined || cameAt < this.pod.readySince) continue;
       this.answered += 1;
       if (found.isReplica)

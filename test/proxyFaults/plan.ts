@@ -1,4 +1,4 @@
-/** What happens in each incident: the same seed and number give the same. Pure. */
+/** Derives each incident from the run's seed and the incident number. Pure. */
 import { random } from "../../testkit/random";
 import type { FaultName as MemberFault } from "../faults/faults";
 
@@ -8,10 +8,9 @@ export const PROXIES = {
   proxysql: ["proxysql", "guide"],
 } as const;
 export type ProxyType = keyof typeof PROXIES;
-/** Of a proxy's pod. */
 export type Program = (typeof PROXIES)[ProxyType][number];
 
-/** Of test/faults, those after which a cluster is whole within seconds; true = a primary is replaced. */
+/** The member faults from which a cluster recovers within seconds. True means that a primary is replaced. */
 const OF_MEMBERS = {
   "mysqld-sigkill": false,
   "agent-sigkill": false,
@@ -30,10 +29,10 @@ export type FaultName = keyof typeof FAULTS;
 export interface Plan {
   readonly number: number;
   readonly fault: FaultName;
-  /** 0 = the primary, else that replica. */
+  /** 0 is the primary, and 1 and 2 are the replicas. */
   readonly victim: 0 | 1 | 2;
   readonly lastsMs: number;
-  /** These are killed as the fault begins, and started again after `awayMs`. */
+  /** The containers to kill when the fault starts and restart after `awayMs`. */
   readonly programs: Readonly<Partial<Record<ProxyType, Program>>>;
   readonly awayMs: number;
 }

@@ -1,4 +1,4 @@
-/** The proxy's pod, of whatever type. The harness takes the place of the kubelet. */
+/** Emulates a proxy pod of any type. The harness acts as the kubelet. */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import type { Started } from "../../testkit/monitoring/processes";
@@ -16,7 +16,9 @@ interface Container {
 }
 
 export class Pod {
-  /** Since when it is ready, monotonic ms: a Service leads there only then. */
+  /**
+   * The monotonic time in milliseconds at which the pod became ready. A Service routes to it only after that.
+   */
   readySince = Infinity;
 
   private constructor(
@@ -25,7 +27,7 @@ export class Pod {
     private readonly isReady: () => Promise<boolean>,
   ) {}
 
-  /** `program`: the bundle of ours. */
+  /** `program` is the path of the proxy sidecar's bundle. */
   static async start(started: Started, cluster: Cluster, type: ProxyType, program: string): Promise<Pod> {
     const hosts = Object.fromEntries(cluster.members.map(({ name, host }) => [name, host]));
     const members = { hosts, intent: cluster.intent, directory: cluster.directory };
@@ -49,7 +51,7 @@ export class Pod {
     return new Pod(host, containers, () => pod.isReady()).ready();
   }
 
-  /** Kills it, and starts it again after so long. Resolves when the pod is ready. */
+  /** Kills a container and restarts it after `awayMs`. Resolves when the pod is ready. */
   async restart(program: Program, awayMs: number): Promise<void> {
     const container = this.containers[program];
     const process = container?.process();

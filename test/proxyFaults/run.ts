@@ -1,4 +1,4 @@
-/** Three members, proxies and their clients; then one incident after the other, until a verdict is bad. */
+/** Starts three members, the proxies and their clients, then runs incidents until one fails. */
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { PROXY_PORTS } from "../../api/wire/proxy";
@@ -19,14 +19,12 @@ import { Pod } from "./pod";
 export interface Run extends Drawing {
   readonly from: number;
   readonly to: number;
-  /** Of each type. */
   readonly drivers: ReadonlyMap<ProxyType, Drivers>;
 }
 
 const FAILURE = join(OUT, "proxy-faults-failure");
-/** Connections that are held at each door. */
 const CROWD = 5;
-/** Between two rows of one driver. */
+/** The pause between a driver's inserts. */
 const PAUSE_MS = 600;
 
 async function openLab(shared: SharedSettings, run: Run): Promise<Lab> {
@@ -37,7 +35,7 @@ async function openLab(shared: SharedSettings, run: Run): Promise<Lab> {
   const fronts: Front[] = [];
   for (const [type, drivers] of run.drivers) {
     const pod = await Pod.start(started, cluster, type, guide);
-    // At the other ports of its pod, Router has no part.
+    // MySQL Router serves only the read/write splitting port of its pod.
     const door = type === "router" ? "split" : "write";
     await waitUntil("the application's account", () => visit(pod.host, door).then(() => true));
     for (const table of TABLES) await cluster.onPrimary((primary) => primary.sql(table), WHOLE_MS);
@@ -55,7 +53,7 @@ async function openLab(shared: SharedSettings, run: Run): Promise<Lab> {
   return { cluster, fronts, isLossy: shared.topology === "async" };
 }
 
-/** @returns whether every verdict was good */
+/** Returns true if every incident passed. */
 export async function runAll(shared: SharedSettings, run: Run): Promise<boolean> {
   rmSync(FAILURE, { recursive: true, force: true });
   const lab = await openLab(shared, run);

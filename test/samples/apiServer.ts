@@ -1,6 +1,6 @@
 /**
- * As much of an API server as the agents' publisher calls: slices with resourceVersions, a pod's labels,
- * events.
+ * A fake API server with only what the agent's publisher uses: EndpointSlices with resource versions, pod
+ * labels and events.
  */
 import { mkdtemp, writeFile } from "node:fs/promises";
 import * as https from "node:https";
@@ -32,22 +32,22 @@ export interface FakeApiServer {
   readonly slices: Map<string, Slice>;
   readonly labels: Record<string, string | null>;
   readonly events: FakeEvent[];
-  /** By pod. */
+  /** IP addresses by pod name. */
   podIPs?: Readonly<Record<string, readonly string[]>>;
   /** "METHOD path", in order. */
   readonly requests: string[];
-  /** Requests from here on are answered with this status; 0 = never answered; undefined = as it should be. */
+  /** Fails all further requests with this HTTP status. 0 leaves them without a response. */
   fault?: number;
-  /** The MySQLCluster cannot be read: this status. */
+  /** Fails reads of the MySQLCluster with this HTTP status. */
   clusterFault?: number;
-  /** It takes so long for each. */
+  /** Delays every response. */
   delayMs?: number;
-  /** Someone else writes the slice. */
+  /** Updates the slice as another writer would. */
   touch(name: string, term: number, ip: string): void;
   close(): Promise<void>;
 }
 
-/** Starts one on a free loopback port. */
+/** Listens on a free loopback port. */
 async function fakeApiServer(pair: KeyPair): Promise<FakeApiServer> {
   let version = 100;
   const fake = {
@@ -127,7 +127,7 @@ async function fakeApiServer(pair: KeyPair): Promise<FakeApiServer> {
   });
 }
 
-/** One, and a new directory with the files of a service account that it lets in. */
+/** Also creates a directory with service account files that the server accepts. */
 export async function fakeApiServerFor(
   name: string,
 ): Promise<{ readonly api: FakeApiServer; readonly directory: string }> {

@@ -1,4 +1,4 @@
-/** Generated histories of a cluster: transactions, pieces with holes between them, and backups. */
+/** Generates random cluster histories: transactions, archive segments with gaps, and backups. */
 import type { ArchivedPiece, ArchiveReached } from "../../api/wire/archive";
 import type { ArchiveGap } from "../../api/wire/archiveState";
 import type { GtidText } from "../../api/mysql/gtid";
@@ -8,7 +8,7 @@ import type { Random } from "../../testkit/random";
 const UUID = "aaaaaaaa-0000-0000-0000-000000000001";
 const range = (from: number, to: number): GtidText => (to < from ? "" : `${UUID}:${from}-${to}`);
 
-/** Transaction `number` is committed at this moment. */
+/** Returns the commit time of transaction `number`. */
 export const committedAt = (number: number): string => new Date(number * 1_000).toISOString();
 
 export interface Story {
@@ -47,7 +47,7 @@ export function story(next: Random): Story {
   const count = numbersOf(pieces.at(-1)?.gtids).at(-1) ?? 0;
   const bases = Array.from({ length: upTo(4) }, () => 1 + upTo(count - 1))
     .sort((a, b) => a - b)
-    // A backup ends a while after the last transaction that it has.
+    // A backup finishes shortly after its last transaction.
     .map((held, at) => ({ path: `b${at}`, gtids: range(1, held), endedAt: committedAt(held + 0.5) }));
   const { gtids, number } = { gtids: range(1, count), number: pieces.length };
   return { count, pieces, bases, reached: { format: 1, at: committedAt(count + 0.9), gtids, number } };
@@ -58,7 +58,7 @@ const numbersOf = (text: GtidText = ""): number[] => {
   return Array.from({ length: Math.max(0, to - from + 1) }, (_, at) => from + at);
 };
 
-/** Whether all that was committed up to this transaction comes back, tried with each backup. */
+/** Checks by brute force whether any backup can be rolled forward to transaction `number`. */
 export function isRestorable(
   number: number,
   bases: readonly Base[],

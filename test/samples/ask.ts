@@ -1,13 +1,12 @@
 /**
- * One request to a real API server, and its answer as a user is told it: every line of a refusal, every
- * warning.
+ * Sends requests to a real API server, and returns the rejection messages and warnings that a user would see.
  */
 import { request as send, type RequestOptions } from "node:https";
 import { KubeConfig } from "@kubernetes/client-node";
 
 export interface Reply {
   readonly code: number;
-  /** Why it was refused, a line each; empty when it was not. */
+  /** One line per reason for rejection. Empty if the request was accepted. */
   readonly denied: readonly string[];
   readonly warnings: readonly string[];
   readonly body: unknown;
@@ -17,15 +16,14 @@ export interface Question {
   readonly method: "GET" | "POST" | "PATCH" | "DELETE" | "PUT";
   readonly path: string;
   readonly body?: object;
-  /** Nothing is stored. */
   readonly dryRun?: boolean;
-  /** As who the fields are written. */
+  /** The field manager. */
   readonly manager?: string;
 }
 
 export type Ask = (question: Question) => Promise<Reply>;
 
-/** Asks as whoever the kubeconfig names. */
+/** Requests are sent as the kubeconfig's current user. */
 export function asker(kubeconfig: string): Ask {
   const config = new KubeConfig();
   config.loadFromFile(kubeconfig);
@@ -67,9 +65,7 @@ interface Status {
   readonly details?: { readonly causes?: readonly { readonly message?: string }[] };
 }
 
-/**
- * A webhook's lines, or each cause that the schema found, without what the API server puts before our words.
- */
+/** Returns the lines of a webhook's denial or the schema's errors, without the API server's prefixes. */
 function denialOf({ message = "", details }: Status): string[] {
   const said = message.split("denied the request: ")[1];
   if (said !== undefined) return said.split("\n");
@@ -78,7 +74,7 @@ function denialOf({ message = "", details }: Status): string[] {
   return causes.length === 0 ? [message] : causes.map((cause) => ours.exec(cause)?.[0] ?? cause);
 }
 
-/** `Warning: 299 - "text"`, one a header; rawHeaders has name and value in turn. */
+/** Each warning is a header of the form `Warning: 299 - "text"`. rawHeaders alternates names and values. */
 function warningsOf(rawHeaders: readonly string[]): string[] {
   return rawHeaders.flatMap((name, i) => {
     const value = rawHeaders[i + 1];

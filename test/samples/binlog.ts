@@ -1,4 +1,4 @@
-/** Binary logs built byte by byte, for what a server does not write on demand. */
+/** Builds binary logs byte by byte, for cases that a real server cannot produce on demand. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseGtidSet } from "../../api/mysql/gtid";
@@ -6,7 +6,7 @@ import { parseGtidSet } from "../../api/mysql/gtid";
 export interface Built {
   readonly previous?: string;
   readonly gtids: readonly string[];
-  /** Bytes of the event behind each GTID. */
+  /** The size in bytes of the event that follows each GTID event. */
   readonly payload?: number;
 }
 
@@ -33,7 +33,6 @@ export function gtidEvent(gtid: string): Buffer {
   const [uuid = "", number = ""] = gtid.split(":");
   return event(33, Buffer.concat([Buffer.from([0]), uuidBytes(uuid), u64(Number(number)), Buffer.alloc(20)]));
 }
-/** A binary log of such transactions. */
 export function build({ previous = "", gtids, payload = 50 }: Built): Buffer {
   const description = Buffer.alloc(99);
   description.writeUInt8(1, 98); // CRC32.
@@ -46,7 +45,7 @@ export function build({ previous = "", gtids, payload = 50 }: Built): Buffer {
   ]);
 }
 
-/** Writes the files and their index; answers the index's path. */
+/** Writes the log files and their index, and returns the index's path. */
 export async function writeLogs(
   directory: string,
   files: readonly (Built | Buffer)[],

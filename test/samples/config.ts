@@ -1,4 +1,4 @@
-/** What my.cnf is rendered from, as the agent of a pod has it. */
+/** The input from which an agent in a pod renders my.cnf. */
 import type { ConfigInput } from "../../agent/mysqld/config";
 
 export const configInput: ConfigInput = {

@@ -1,4 +1,4 @@
-/** What users apply from files: the examples, and an object of each kind that has lists. */
+/** Manifests that users apply from files: the examples, and an object of each kind that has list fields. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadAll } from "js-yaml";
@@ -9,7 +9,7 @@ const ROOT = join(__dirname, "../../examples");
 
 interface Example {
   readonly name: string;
-  /** In the namespace in which they are tried. */
+  /** The objects to apply in the test's namespace. */
   readonly objects: readonly KubeObject[];
 }
 

@@ -1,8 +1,5 @@
-/**
- * Certificates as the first release made them, without key identifiers: clusters live for years with such a
- * CA.
- */
-import "reflect-metadata"; // x509's own dependency injection wants it first
+/** Creates certificates without key identifiers, as release 0.1.0 did. Clusters keep such a CA for years. */
+import "reflect-metadata"; // The dependency injection in x509 requires this import to come first.
 import { webcrypto } from "node:crypto";
 import {
   BasicConstraintsExtension,
@@ -24,7 +21,7 @@ const newKeys = () => subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
 const exported = async (key: webcrypto.CryptoKey): Promise<string> =>
   PemConverter.encode(await subtle.exportKey("pkcs8", key), "PRIVATE KEY");
 
-/** `keyId`: a user's own CA names its key as it likes, in hex. */
+/** `keyId` is an arbitrary subject key identifier in hex, as a user-supplied CA may have. */
 export async function formerAuthority(
   commonName: string,
   notBefore: Date,

@@ -1,6 +1,6 @@
 /**
- * Statements of one client that may hold up the others: large commits, locks, DDL. main.ts watches the other
- * clients and the term meanwhile.
+ * Statements with which one client can block others: large commits, locks and DDL. While each runs, main.ts
+ * monitors the other clients and the Raft term.
  */
 import type { Connection } from "mysql2/promise";
 import { ACCOUNTS } from "../../../testkit/process/cluster";
@@ -13,28 +13,28 @@ import { cut, heal } from "../network";
 export interface StatementContext {
   readonly cluster: Cluster;
   readonly primary: Member;
-  /** Of a large transaction. */
+  /** The size of a large transaction. */
   readonly megabytes: number;
-  /** Of a lock that somebody keeps. */
+  /** How long a lock is held. */
   readonly holdMs: number;
-  /** As the application. */
+  /** Connects as the application. */
   connect(): Promise<Connection>;
-  /** As the administrator, at the pod's socket. */
+  /** Connects as root through the pod's socket. */
   root(): Promise<Connection>;
 }
 
 export interface Kind {
   /** Creates what the statement needs. */
   readonly prepare?: (context: StatementContext) => Promise<void>;
-  /** Resolves when the statement has ended. @throws the error of its client */
+  /** Resolves when the statement has finished, and rejects with the client's error. */
   readonly run: (context: StatementContext) => Promise<void>;
-  /** How long a disk writes the commit: 20 MB/s for 300 MB. */
+  /** Limits the disk so that writing the commit takes this long. 15 s means 20 MB/s for 300 MB. */
   readonly diskSeconds?: number;
-  /** Leadership must move, within so many terms. Absent: no term may change. */
+  /** The leader must change within this many terms. If unset, the term must not change. */
   readonly terms?: number;
 }
 
-/** A row has a kilobyte. */
+/** Each row is one kilobyte. */
 const ROWS_PER_MB = 1_000;
 
 const numbers = (count: number): string =>
@@ -78,7 +78,7 @@ const largeInsert = (context: StatementContext): Promise<void> =>
     "INSERT INTO app.copy SELECT * FROM app.source",
   );
 
-/** Small rows: what costs is their number. */
+/** The rows are small, so their number determines the cost. */
 async function million(context: StatementContext): Promise<void> {
   await context.primary.sql(
     "CREATE TABLE IF NOT EXISTS app.million (id INT PRIMARY KEY, paid INT, v CHAR(100))",
@@ -91,7 +91,7 @@ async function million(context: StatementContext): Promise<void> {
 }
 const updateAll = "UPDATE app.million SET paid = paid + 1, v = REPEAT('y', 100)";
 
-/** Each comes, asks and goes; so many that most wait for the server to take them. */
+/** Opens so many short-lived connections that most of them wait for the server to accept them. */
 async function storm(context: StatementContext): Promise<void> {
   let refused = 0;
   const come = async (): Promise<void> => {
@@ -118,7 +118,7 @@ async function xa(context: StatementContext): Promise<void> {
   await context.primary.sql("XA COMMIT 'left'");
 }
 
-/** A hand-over is asked for while somebody's long statement runs: it waits for its end. */
+/** Requests a switchover during a long statement. The switchover must wait for the statement to finish. */
 async function switchover(context: StatementContext): Promise<void> {
   const update = one(context.connect(), updateAll).then(
     () => undefined,
@@ -132,7 +132,7 @@ async function switchover(context: StatementContext): Promise<void> {
   if (cut !== undefined) throw new Error("the primary gave the UPDATE no time", { cause: cut });
 }
 
-/** The primary is cut off, though not from its clients, while a large commit is on its way: I2, I7. */
+/** Partitions the primary from its peers, but not from its clients, during a large commit (I2, I7). */
 async function cutOff(context: StatementContext): Promise<void> {
   const { cluster, primary } = context;
   const answer = largeInsert(context).then(

@@ -1,7 +1,7 @@
 /**
- * `make statements [MB=300] [MBIT=100] [HOLD_S=15] [ONLY=name,name]`: what one person's statement does to
- * everybody, at real sizes, on three real members whose links carry 100 Mbit/s. Other clients write
- * meanwhile. Prints one line each; no term may change by any of them (docs/adr/0009).
+ * `make statements [MB=300] [MBIT=100] [HOLD_S=15] [ONLY=name,name]`: measures how one client's statement
+ * affects other writing clients, at realistic sizes, on three real members with 100 Mbit/s links. Prints a
+ * line per statement. No statement may cause an election (docs/adr/0009).
  */
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
@@ -22,7 +22,7 @@ import { KINDS, ROOT, type StatementContext } from "./kinds";
 
 const REPOSITORY = join(__dirname, "..", "..", "..");
 const EVERY_MS = 100;
-/** For replicas to have applied what the primary took minutes for. */
+/** Replicas must have time to apply transactions that took minutes on the primary. */
 const WHOLE_MS = 900_000;
 
 async function main(): Promise<void> {
@@ -85,10 +85,10 @@ async function all(cluster: Cluster, names: readonly string[], megabytes: number
 interface Result {
   readonly name: string;
   readonly ms: number;
-  /** The longest that another client waited for an OK. */
+  /** The longest time that another client waited for a commit. */
   readonly gapMs: number;
   readonly terms: readonly [before: number, after: number];
-  /** What the primary's status said of who is waited for. */
+  /** The blocker that the primary's status reported. */
   readonly said: string;
   readonly wrong: readonly string[];
 }
@@ -139,7 +139,7 @@ const sceneOf = (
   },
 });
 
-/** Another client, which has no part in it: a row after the other. */
+/** An unrelated client that inserts one row at a time. */
 class Trickle {
   gapMs = 0;
   said = "the status named nobody";
