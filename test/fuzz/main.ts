@@ -62,7 +62,7 @@ function runSome(
     const watch = setInterval(() => {
       const now = `${done} ${at.join(" ")}`;
       if (now !== seen) [seen, since] = [now, Date.now()];
-      else if (Date.now() - since > HANGS_MS) end(`no answer for ${HANGS_MS / 1_000} s`);
+      else if (Date.now() - since > HANGS_MS) end(`no progress for ${HANGS_MS / 1_000} s`);
     }, LOOK_MS);
     worker.once("error", (error) => end(error.stack ?? error.message));
     worker.on("message", (tried: Tried) => {
@@ -79,14 +79,16 @@ function report({ target: name, tried, fault }: Tried): void {
   mkdirSync(OUT, { recursive: true });
   const path = join(OUT, `${name}-${seed}`);
   writeFileSync(path, TARGETS.find((target) => target.name === name)?.spoil(random(seed)) ?? "");
-  console.log(`${name}: fails by ${path}\n${error}\nagain: make fuzz TARGET=${name} SEED=${seed} COUNT=1`);
+  console.log(
+    `${name}: failed on input ${path}\n${error}\nto reproduce: make fuzz TARGET=${name} SEED=${seed} COUNT=1`,
+  );
 }
 
 async function main(): Promise<void> {
   const only = process.env["TARGET"] ?? "";
   const names = TARGETS.map(({ name }) => name);
   const chosen = names.filter((name) => only === "" || name === only);
-  if (chosen.length === 0) throw new Error(`TARGET: one of ${names.join(", ")}; got ${only}`);
+  if (chosen.length === 0) throw new Error(`TARGET must be one of ${names.join(", ")}; got ${only}`);
   const ms = (setting("MINUTES", 1) * 60_000) / chosen.length;
   const all: Tried[] = [];
   await runAll(chosen, { from: setting("SEED", 1), most: setting("COUNT", Infinity), ms }, (tried) => {

@@ -56,10 +56,14 @@ const same = (one: unknown, other: unknown, what: string): void => assert.deepEq
 function gtidSet(text: string): void {
   const set = parseGtidSet(text);
   const again = parseGtidSet(formatGtidSet(set));
-  same([...again], [...set], "a set is another one after it was written and read");
+  same([...again], [...set], "the GTID set changed in a round trip");
   const half = new Map([...set].slice(1));
-  same([...unionGtid(subtractGtid(set, half), half)], [...set], "a set is not the sum of its parts");
-  assert(containsGtid(set, half), "a set lacks a part of itself");
+  same(
+    [...unionGtid(subtractGtid(set, half), half)],
+    [...set],
+    "the GTID set differs from the union of its parts",
+  );
+  assert(containsGtid(set, half), "the GTID set does not contain its own subset");
 }
 
 /** A reference parser for integer quantities without an exponent. */
@@ -72,9 +76,10 @@ function slowly(text: string): bigint | undefined {
 
 function quantity(text: string): void {
   const exact = exactQuantity(text);
-  same(exactQuantity(canonicalQuantity(text)), exact, "a quantity is another one in its shortest words");
+  same(exactQuantity(canonicalQuantity(text)), exact, "the quantity differs from its canonical form");
   const expected = slowly(text);
-  if (expected !== undefined) same(exact, expected, "a quantity is not what its digits say");
+  if (expected !== undefined)
+    same(exact, expected, "the quantity differs from the reference parser's result");
   parseMysqlSize(text);
 }
 
@@ -107,7 +112,7 @@ async function whateverTheChunks(read: (size: number) => unknown): Promise<void>
   same(
     await outcomeOf(() => read(7)),
     await outcomeOf(() => read(1 << 20)),
-    "small chunks are read otherwise",
+    "the result depends on the chunk size",
   );
 }
 
@@ -176,20 +181,20 @@ function message(body: Buffer): void {
       step(after, { type: "timer" }, { ...now, now: now.now + 10_000 });
     } catch (error) {
       const said = error instanceof Error ? error.message : String(error);
-      assert(said.startsWith("bug: "), `the core fails by a message that was accepted: ${said}`);
+      assert(said.startsWith("bug: "), `the Raft core threw on a message that passed validation: ${said}`);
     }
 }
 
 function record(text: string): void {
   const read = parseRecord(text);
-  same(parseRecord(formatRecord(read)), read, "the state is another one after it was written and read");
+  same(parseRecord(formatRecord(read)), read, "the agent state changed in a round trip");
 }
 
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 
 function keyring(text: string): void {
   const keys = readyFor(parseKeyring(text), UUID);
-  same(parseKeyring(formatKeyring(keys)), keys, "a keyring is another one after it was written and read");
+  same(parseKeyring(formatKeyring(keys)), keys, "the keyring changed in a round trip");
 }
 
 const asText = (read: (text: string) => unknown) => (input: Buffer) => read(input.toString());
@@ -204,7 +209,7 @@ function optionFile(input: Buffer): void {
   const lines = plain.map(({ name, value }) => `${name} = "${escaped(value)}"`);
   const again = parseOptionFile(["[mysqld]", ...lines].join("\n"), "9.7").options;
   const bare = (all: typeof options) => all.map(({ name, value }) => [name, value]);
-  same(bare(again), bare(plain), "an option is another one after it was written and read");
+  same(bare(again), bare(plain), "an option changed in a round trip");
 }
 
 export const TARGETS: readonly Target[] = [

@@ -45,17 +45,20 @@ export async function runIncident(lab: Lab, plan: Plan): Promise<Verdict> {
     const { primary: before } = await cluster.whole(WHOLE_MS);
     // On a busy machine the primary may change without a fault.
     for (const { crowd } of lab.fronts)
-      await waitUntil("the crowd is connected", () => crowd.fill().then(() => true));
+      await waitUntil("the persistent connections to open", () => crowd.fill().then(() => true));
     wrong.push(...(await disturb(lab, plan, before)));
     const { primary } = await cluster.whole(WHOLE_MS);
     const found = await ofEach(lab, async (front) => {
       await front.drivers.goOn(2);
-      await waitUntil("a replica is read", async () => (await visit(front.pod.host, "read")).isReplica);
+      await waitUntil(
+        "the read port to reach a replica",
+        async () => (await visit(front.pod.host, "read")).isReplica,
+      );
       const lost = isLossy ? [] : await lostRows(cluster, front);
       return [
         ...(await misplaced(cluster, front)),
         ...front.newcomers.wrong.splice(0),
-        ...(lost.length === 0 ? [] : [`acknowledged and lost: ${lost.slice(0, 10).join(", ")}`]),
+        ...(lost.length === 0 ? [] : [`acknowledged rows were lost: ${lost.slice(0, 10).join(", ")}`]),
       ];
     });
     return { wrong: [...wrong, ...found], hasMoved: primary !== before };
@@ -130,7 +133,7 @@ async function misplaced(cluster: Cluster, { crowd }: Front): Promise<readonly s
     const counts = await crowd.count();
     if ((await leaderOf(cluster)).term === term) return wrongIn(counts, uuid);
   }
-  return ["elections go on without a fault: try a higher ELECTION_MS"];
+  return ["elections keep occurring without a fault; try a higher ELECTION_MS"];
 }
 
 /** Returns the rows acknowledged since the start of the run that are missing on the primary. */

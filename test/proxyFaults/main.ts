@@ -33,13 +33,13 @@ function readTypes(): readonly ProxyType[] {
   if (named.some((one) => !Object.hasOwn(PROXIES, one)))
     throw new Error(`PROXY must be one or more of ${known.join(",")}; got ${text}`);
   if (named.includes("proxysql") && !existsSync(PROXYSQL ?? ""))
-    throw new Error(`PROXY=proxysql needs PROXYSQL=path of its program; got ${PROXYSQL ?? "none"}`);
+    throw new Error(`PROXY=proxysql needs PROXYSQL=<path of the proxysql binary>; got ${PROXYSQL ?? "none"}`);
   return known.filter((type) => named.includes(type));
 }
 
 async function readRun(): Promise<Run> {
   const [types, seed, from, to] = [readTypes(), setting("SEED", 1), setting("FROM", 1), setting("N", 50)];
-  if (from > to) throw new Error(`FROM=${from} is behind the last incident, N=${to}`);
+  if (from > to) throw new Error(`FROM=${from} is after the last incident, N=${to}`);
   const only = process.env["FAULT"] ? choice<FaultName>("FAULT", "transfer", FAULTS) : undefined;
   const drivers = new Map<ProxyType, Drivers>();
   for (const type of types) drivers.set(type, await Drivers.of(`proxy-faults-${type}`));

@@ -36,7 +36,7 @@ export class Newcomers {
       if (found === undefined || cameAt < this.pod.readySince) continue;
       this.answered += 1;
       if (found.isReplica)
-        this.wrong.push(`a new connection of port ${PROXY_PORTS[door]} was led to replica ${found.uuid}`);
+        this.wrong.push(`a new connection to port ${PROXY_PORTS[door]} was routed to replica ${found.uuid}`);
     }
   }
 }

@@ -55,7 +55,7 @@ export class Pod {
   async restart(program: Program, awayMs: number): Promise<void> {
     const container = this.containers[program];
     const process = container?.process();
-    if (!container || !process?.kill("SIGKILL")) throw new Error(`${program} does not run`);
+    if (!container || !process?.kill("SIGKILL")) throw new Error(`${program} is not running`);
     this.readySince = Infinity;
     await Promise.all([once(process, "exit"), sleep(awayMs)]);
     container.start();
@@ -63,7 +63,7 @@ export class Pod {
   }
 
   private async ready(): Promise<this> {
-    await waitUntil("the proxy takes connections", this.isReady);
+    await waitUntil("the proxy to accept connections", this.isReady);
     this.readySince = performance.now();
     return this;
   }

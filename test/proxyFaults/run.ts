@@ -64,7 +64,7 @@ export async function runAll(shared: SharedSettings, run: Run): Promise<boolean>
     const verdict = await runIncident(lab, plan);
     verdicts.push(verdict);
     const { wrong, hasMoved } = verdict;
-    const end = `${hasMoved ? "; another primary" : ""}  ${seconds(performance.now() - beganAt)}`;
+    const end = `${hasMoved ? "; primary changed" : ""}  ${seconds(performance.now() - beganAt)}`;
     console.log(`${wrong.length === 0 ? green("  ok") : red("fail")} ${number} ${describe(plan)}${end}`);
     if (wrong.length === 0) continue;
     console.log(wrong.join("\n"));
@@ -73,7 +73,7 @@ export async function runAll(shared: SharedSettings, run: Run): Promise<boolean>
   }
   const failed = verdicts.filter(({ wrong }) => wrong.length > 0).length;
   if (failed === 0) for (const front of lab.fronts) console.log(await summary(lab.cluster, front));
-  console.log(`changes of the primary: ${verdicts.filter(({ hasMoved }) => hasMoved).length}`);
+  console.log(`primary changes: ${verdicts.filter(({ hasMoved }) => hasMoved).length}`);
   console.log(`${verdicts.length - failed} passed, ${failed} failed`);
   return failed === 0;
 }
@@ -84,7 +84,7 @@ async function summary(cluster: Cluster, front: Front): Promise<string> {
   drivers.stop();
   const rows = `${drivers.acknowledged().length} rows acknowledged to ${drivers.writers.length} drivers`;
   const lost = await lostRows(cluster, front);
-  return `${type}: ${rows}, ${lost.length} lost; ${newcomers.answered} new connections judged`;
+  return `${type}: ${rows}, ${lost.length} lost; ${newcomers.answered} new connections checked`;
 }
 
 async function keepAll(

@@ -54,7 +54,7 @@ function exchange(url: URL, options: RequestOptions, body: string): Promise<Repl
       });
       response.on("error", reject);
     });
-    sent.on("timeout", () => sent.destroy(new Error(`no answer: ${url.pathname}`)));
+    sent.on("timeout", () => sent.destroy(new Error(`the request timed out: ${url.pathname}`)));
     sent.on("error", reject);
     sent.end(body);
   });

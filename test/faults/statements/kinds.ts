@@ -103,7 +103,7 @@ async function storm(context: StatementContext): Promise<void> {
       sleep(1_000),
       ...Array.from({ length: 1_000 }, () => come().catch(() => (refused += 1))),
     ]);
-  if (refused > 500) throw new Error(`${refused} of 5000 were not let in`);
+  if (refused > 500) throw new Error(`${refused} of 5000 connections failed`);
 }
 
 async function xa(context: StatementContext): Promise<void> {
@@ -129,7 +129,7 @@ async function switchover(context: StatementContext): Promise<void> {
   if ((await ask()) !== 409) throw new Error("the primary did not wait for the UPDATE");
   while ((await ask()) !== 200) await sleep(500);
   const cut = await update;
-  if (cut !== undefined) throw new Error("the primary gave the UPDATE no time", { cause: cut });
+  if (cut !== undefined) throw new Error("the switchover interrupted the UPDATE", { cause: cut });
 }
 
 /** Partitions the primary from its peers, but not from its clients, during a large commit (I2, I7). */
@@ -140,7 +140,7 @@ async function cutOff(context: StatementContext): Promise<void> {
     () => "an error",
   );
   await waitUntil(
-    "the commit is on its way",
+    "the large commit to start",
     async () => (await primary.status()).writesBlocked !== undefined,
     {
       limitMs: 120_000,
@@ -153,13 +153,16 @@ async function cutOff(context: StatementContext): Promise<void> {
   );
   try {
     const serves = (member: Member): Promise<boolean> => member.servesPrimary().catch(() => false);
-    await waitUntil("the end of its lease", async () => !(await serves(primary)), { limitMs: 2_000 });
+    await waitUntil("the primary's lease to expire", async () => !(await serves(primary)), {
+      limitMs: 2_000,
+    });
     const isOther = async (): Promise<boolean> => (await Promise.all(others.map(serves))).includes(true);
     await waitUntil("another primary", isOther, { limitMs: 20_000 });
   } finally {
     await heal(primary.cable);
   }
-  if ((await answer) === "OK") throw new Error("OK for a commit that only the former primary has");
+  if ((await answer) === "OK")
+    throw new Error("the client received OK for a commit that only the former primary has");
 }
 
 export const KINDS: Readonly<Record<string, Kind>> = {

@@ -52,7 +52,7 @@ function chosen(): string[] {
   const names = (process.env["ONLY"] || Object.keys(KINDS).join()).split(",");
   const unknown = names.filter((name) => !(name in KINDS));
   if (unknown.length > 0)
-    throw new Error(`ONLY: one of ${Object.keys(KINDS).join(", ")}; got ${unknown.join()}`);
+    throw new Error(`ONLY must be one of ${Object.keys(KINDS).join(", ")}; got ${unknown.join()}`);
   return names;
 }
 
@@ -73,7 +73,7 @@ async function all(cluster: Cluster, names: readonly string[], megabytes: number
       `${result.wrong.length === 0 ? "  ok" : "FAIL"} ${name}: ${[...result.wrong, result.said].join("; ")}`,
     );
   }
-  const head = ["statement", "took s", "others waited s", "term before, after", "verdict"];
+  const head = ["statement", "duration (s)", "others blocked (s)", "term before, after", "result"];
   const rows = results.map(({ name, ms, gapMs, terms, wrong }) => [
     ...[name, (ms / 1_000).toFixed(1), (gapMs / 1_000).toFixed(1), terms.join(", ")],
     wrong.length === 0 ? "ok" : wrong.join("; "),
@@ -110,7 +110,7 @@ async function play(
   const from = performance.now();
   const wrong: string[] = [];
   await run(sceneOf(cluster, primary, sizes)).catch((error: unknown) =>
-    wrong.push(`its client was told: ${String(error)}`),
+    wrong.push(`the statement failed: ${String(error)}`),
   );
   const ms = performance.now() - from;
   for (const { shim } of cluster.members) shim.limitDisk(0);
@@ -121,7 +121,8 @@ async function play(
   const gained = after.term - term;
   if (gained < Math.min(terms, 1) || gained > terms)
     wrong.push(`the term went from ${term} to ${after.term}`);
-  if (terms === 0 && trickle.errors.length > 0) wrong.push(`another client was told: ${trickle.errors[0]}`);
+  if (terms === 0 && trickle.errors.length > 0)
+    wrong.push(`another client received an error: ${trickle.errors[0]}`);
   await after.primary.sql("DROP TABLE IF EXISTS app.copy");
   return { name, ms, gapMs: trickle.gapMs, terms: [term, after.term], said: trickle.said, wrong };
 }
@@ -142,7 +143,7 @@ const sceneOf = (
 /** An unrelated client that inserts one row at a time. */
 class Trickle {
   gapMs = 0;
-  said = "the status named nobody";
+  said = "the status reported no blocker";
   readonly errors: string[] = [];
   private isRunning = true;
   private readonly loops: Promise<unknown>;
@@ -174,7 +175,8 @@ class Trickle {
   private async look(): Promise<void> {
     for (; this.isRunning; await sleep(500)) {
       const status = await this.primary.status().catch(() => undefined);
-      if (status?.writesBlocked !== undefined) this.said = `writes wait for ${status.writesBlocked.by}`;
+      if (status?.writesBlocked !== undefined)
+        this.said = `writes were blocked by ${status.writesBlocked.by}`;
     }
   }
 }
