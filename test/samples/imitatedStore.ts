@@ -1,4 +1,4 @@
-/** An object store on loopback that answers as a test says: for what no server at hand does. */
+/** An object store on loopback with scripted responses, for behaviour that no available server has. */
 import { createHash, generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -25,7 +25,7 @@ export interface Answer {
 
 type Kind = Exclude<StoreConfig["kind"], "directory">;
 
-/** Of a user's Secret. */
+/** The contents of the user's credentials Secret. */
 const SECRETS: Readonly<Record<Kind, () => Readonly<Record<string, string>>>> = {
   s3: () => ({ AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "a secret key" }),
   gcs: () => {
@@ -40,7 +40,7 @@ const SECRETS: Readonly<Record<Kind, () => Readonly<Record<string, string>>>> = 
 
 export class ImitatedStore {
   readonly asked: Asked[] = [];
-  /** undefined = the connection breaks when the request has come. */
+  /** Return undefined to break the connection after receiving the request. */
   answer: (asked: Asked) => Answer | undefined = () => ({ status: 200 });
   private readonly folder = mkdtempSync(join(tmpdir(), "imitated-"));
   private readonly server: Server;
@@ -89,7 +89,7 @@ export class ImitatedStore {
 
 export const md5 = (bytes: Buffer): string => createHash("md5").update(bytes).digest("base64");
 
-/** As Amazon and Azure refuse. */
+/** Builds an error response in the format of S3 and Azure. */
 export const storeError = (status: number, code: string): Answer => ({
   status,
   body: `<?xml version="1.0"?><Error><Code>${code}</Code><Message>as it says</Message></Error>`,

@@ -1,10 +1,10 @@
-/** The commands of a page of docs, for the tests that follow them. */
+/** Extracts commands from documentation pages, for the tests that run them. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const DOCS = join(__dirname, "..", "..", "docs");
 
-/** The lines of the page's block after a mark. @throws when there is none. */
+/** Returns the lines of the shell block that follows `<!-- mark -->`. Throws if there is none. */
 export function commandsOf(mark: string, page = "install.md"): string[] {
   const text = readFileSync(join(DOCS, page), "utf8");
   const block = new RegExp(`<!-- ${mark} -->\\s+\`\`\`sh\\n([\\s\\S]+?)\`\`\``).exec(text)?.[1] ?? "";
@@ -18,7 +18,7 @@ export interface Block {
   readonly text: string;
 }
 
-/** All blocks of the page, in their order. */
+/** Returns all code blocks of the page in order. */
 export function blocksOf(page: string): readonly Block[] {
   const text = readFileSync(join(DOCS, page), "utf8");
   return [...text.matchAll(/^```(\w*)\n([\s\S]*?)^```/gm)].map(([, language = "", block = ""]) => ({
@@ -28,8 +28,8 @@ export function blocksOf(page: string): readonly Block[] {
 }
 
 /**
- * What a person types: the whole of a script, and of a terminal's picture the lines behind `$`, with those
- * that continue them.
+ * Returns what a user would type: all of an `sh` block, or the `$` lines of a `console` block with their
+ * continuation lines.
  */
 export function typedIn({ language, text }: Block): string | undefined {
   if (language === "sh") return text;

@@ -1,4 +1,4 @@
-/** What `pepr build` of 1.1.4 wrote, certificates, token and module shortened. */
+/** The output of `pepr build` 1.1.4, with the certificates, token and module shortened. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadAll } from "js-yaml";

@@ -1,4 +1,4 @@
-/** The mysqlds of a group, played: whom it lists, what each has, and who may write. */
+/** Fake Group Replication servers that model membership, each member's transactions and write access. */
 import type { Look, Named } from "../../agent/groupReplication/look";
 import type { GroupListener, GroupPort, Terms } from "../../agent/groupReplication/port";
 import type { ClockPort } from "../../agent/ports";
@@ -7,7 +7,7 @@ import type { Topology } from "../../agent/topology/topology";
 
 export const CLUSTER = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 const SPEED = 20;
-/** Stands still for an agent that has ended. */
+/** An accelerated clock whose timers stop firing when the member's agent has exited. */
 export const clockOf = (played: Played): ClockPort => ({
   now: () => performance.now() * SPEED,
   chance: () => 0.5,
@@ -17,13 +17,13 @@ export const clockOf = (played: Played): ClockPort => ({
   },
 });
 
-/** MySQL's part: whom the group lists, the primary first. */
+/** The group's shared state. `members` lists the primary first. */
 export class PlayedGroup {
   members: Played[] = [];
   view = 0;
   rows = 0;
   isMulti = false;
-  /** Who closes meanwhile is thrown out. */
+  /** A member that goes offline during a mode switch is expelled. */
   isSwitching = false;
   named: Named = { epoch: 0, holder: "" };
   has = (rows: number): string => (rows === 0 ? "" : `${CLUSTER}:1-${rows}`);
@@ -35,7 +35,7 @@ export class Played {
   readonly published: number[] = [];
   rows = 0;
   offline = true;
-  /** On which clients were let in last. */
+  /** The settings with which the member last started to accept clients. */
   terms: Terms | undefined;
   isUp = false;
   isGone = false;
@@ -73,14 +73,14 @@ export class Played {
     this.offline = true;
   }
 
-  /** mysqld ends, and the others expel it at once. */
+  /** Simulates mysqld exiting and being expelled immediately. */
   die(): void {
     this.isUp = false;
     this.leave();
     this.listener?.exited();
   }
 
-  /** mysqld stands still and is expelled: afterwards it shows what it showed before. */
+  /** Simulates mysqld freezing and being expelled. It then keeps reporting its stale state. */
   freeze(): void {
     const look = this.look();
     this.leave();

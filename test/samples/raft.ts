@@ -1,4 +1,4 @@
-/** Fluent samples of the core's state: three voters a, b, c of one cluster, GTID sources A, B, C. */
+/** Builders for Raft core state: a cluster of three voters, each with its own server UUID. */
 import {
   freshDurable,
   initialState,
@@ -19,12 +19,12 @@ import {
 export const [A, B, C] = ["a", "b", "c"].map(
   (x) => `${x.repeat(8)}-${x.repeat(4)}-${x.repeat(4)}-${x.repeat(4)}-${x.repeat(12)}`,
 ) as [string, string, string];
-/** Cluster id: source of the barriers. */
+/** The cluster ID, which is also the GTID source of barrier transactions. */
 export const K = "11111111-1111-1111-1111-111111111111";
 export const [a, b, c] = ["x-0.a", "x-1.b", "x-2.c"] as [string, string, string];
 export const tuning = tuningOf({ heartbeatMs: 150, electionTimeoutMs: 1_000 }, true);
 export const config: Configuration = { term: 7, version: 1, voters: [a, b, c], witnesses: [], k: 1 };
-/** Long after the start, so that the member's own past does not hold votes back. */
+/** Long enough after startup that the member no longer withholds votes because of its previous run. */
 export const NOW = 1_000_000;
 export const input = { now: NOW, chance: 0.5 };
 
@@ -33,7 +33,7 @@ interface Change {
   readonly state?: Partial<State>;
 }
 
-/** Member a: a follower in term 7 with mysqld running, its leader unheard for long. */
+/** Member A as a follower in term 7, with mysqld running and no recent heartbeat from a leader. */
 export function member({ durable, state }: Change = {}): State {
   const own: Durable = {
     ...freshDurable(a),
@@ -102,7 +102,7 @@ export const peer = (id: string, more: Partial<Leader["peers"][string]> = {}): L
   ...more,
 });
 
-/** The leader of term 7, open. */
+/** Member A as the writable leader of term 7. */
 export const leader = (role: Partial<Leader> = {}, change: Change = {}): State =>
   member({
     durable: { ledTerm: 7, tail: true, vote: a, ...change.durable },
@@ -154,7 +154,7 @@ export const voteRequest = (
   ...more,
 });
 
-/** What the actions do, in a word each: "persist term=8 vote=x", "send voteReply x-1.b", "verb fence". */
+/** Returns a short label for each action, such as "persist" or "send voteReply x-1.b". */
 export function words(actions: readonly Action[]): string[] {
   return actions.map((action) => {
     switch (action.do) {
@@ -181,7 +181,7 @@ export const persisted = (actions: readonly Action[]): Durable[] =>
 export const sent = (actions: readonly Action[]): Message[] =>
   actions.flatMap((action) => (action.do === "send" || action.do === "sendByName" ? [action.message] : []));
 
-/** What a follower that holds the first set and acknowledges answers. */
+/** The reply of an acknowledging follower that has received the leader's initial GTID set. */
 export const heartbeatReply = (from: string, more: Partial<HeartbeatReply> = {}): Event => ({
   type: "message",
   message: {

@@ -1,4 +1,7 @@
-/** A real SiteKeeper on a simulated mysqld. The caller supplies fake timers and moves transactions between sites. */
+/**
+ * The agent's real site logic on a simulated mysqld. The caller supplies fake timers and moves transactions
+ * between sites.
+ */
 import type { Server } from "../../agent/mysqld/server";
 import type { Row } from "../../agent/mysqld/session";
 import { SiteKeeper } from "../../agent/site/keeper";

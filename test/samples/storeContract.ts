@@ -1,18 +1,15 @@
-/**
- * What every kind of store promises (backup/store/store.ts): the same tests for a directory and for real
- * servers.
- */
+/** Contract tests for backup/store/store.ts, which run against both a directory and real servers. */
 import { createHash, randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { beforeAll, describe, expect, test } from "vitest";
 import { NoObject, type Store } from "../../backup/store/store";
 
 const MIB = 1024 * 1024;
-/** More than two parts, and no multiple of one. */
+/** Larger than two upload parts, and not a multiple of the part size. */
 const LARGE = 40 * MIB + 12_345;
 const MANY = 2_500;
 
-/** Deterministic bytes that differ at every place, in chunks as a file's; `fail` comes after them. */
+/** Yields deterministic, distinct 64 KiB chunks, then throws `fail` if it is given. */
 export async function* bytes(size: number, fail?: Error): AsyncGenerator<Buffer> {
   const block = createHash("sha512").update("a block").digest();
   const chunk = Buffer.alloc(64 * 1024, block);
@@ -40,7 +37,7 @@ export async function keysOf(store: Store, prefix: string): Promise<string[]> {
 
 export const text = (value: string): Readable => Readable.from([Buffer.from(value)]);
 
-/** `open` gives the same store each time. */
+/** `open` must return the same store each time. */
 export function keepsItsPromises(open: () => Promise<Store>): void {
   let store: Store;
   beforeAll(async () => {
@@ -48,7 +45,7 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
   });
 
   describe("put", () => {
-    test("stores a stream of any length, and replaces what was there", async () => {
+    test("stores a stream of any length and replaces the existing object", async () => {
       for (const size of [LARGE, 0, 16 * MIB, 5]) {
         await store.put("sizes/one", Readable.from(bytes(size)));
         expect(await sha256(await store.get("sizes/one"))).toBe(await sha256(bytes(size)));
@@ -82,7 +79,7 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
     });
   });
 
-  test("putIfAbsent: of several at once one stores, and the others leave it", async () => {
+  test("putIfAbsent lets exactly one of several concurrent writers store the object", async () => {
     const bodies = Array.from({ length: 5 }, (_, index) => Buffer.from(`manifest ${index}`));
     const stored = await Promise.all(bodies.map((body) => store.putIfAbsent("once/manifest.json", body)));
     expect(stored.filter(Boolean)).toHaveLength(1);
@@ -93,7 +90,7 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
     expect(await textOf(store, "once/manifest.json")).toBe("later");
   });
 
-  test("get: NoObject for what is not there; a reader may leave early", async () => {
+  test("get rejects for a missing object, and lets a reader stop early", async () => {
     await expect(store.get("sizes/none")).rejects.toThrow(NoObject);
     await expect(store.get("none/at/all")).rejects.toThrow("none/at/all is not in the store");
     await store.put("left", Readable.from(bytes(LARGE)));
@@ -104,7 +101,7 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
     (await store.get("left")).destroy();
   });
 
-  test("a prefix is no folder", async () => {
+  test("list matches key prefixes instead of directories", async () => {
     for (const key of ["p/a", "p/b", "p/bc", "p/bd/e", "pb"]) await store.put(key, text(key));
     expect(await keysOf(store, "p/b")).toEqual(["p/b", "p/bc", "p/bd/e"]);
     expect(await keysOf(store, "p/bd/")).toEqual(["p/bd/e"]);
@@ -120,7 +117,7 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
     "100%/%41",
     "what?&x=#1",
     "it's (1)*!~",
-  ])("the key %s", async (name) => {
+  ])("stores, lists, reads and deletes the key %s", async (name) => {
     const key = `keys/${name}`;
     await store.put(key, text(name));
     expect(await keysOf(store, key)).toEqual([key]);
@@ -130,7 +127,7 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
     expect(await keysOf(store, key)).toEqual([]);
   });
 
-  test.each(["", "/a", "a/", "a//b", "../a", "a/./b"])("%j is no key", async (key) => {
+  test.each(["", "/a", "a/", "a//b", "../a", "a/./b"])("rejects the invalid key %j", async (key) => {
     await expect(store.put(key, text("x"))).rejects.toThrow("is no key");
   });
 

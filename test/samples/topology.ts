@@ -1,4 +1,4 @@
-/** What Raft's topology answers for a state that a test has made, without its loop. */
+/** Implements the Raft topology's methods over a test's own state, without the event loop. */
 import type { Event, State } from "../../agent/raft/types";
 import { closureOf } from "../../agent/raftTopology/closure";
 import { memberOf } from "../../agent/raftTopology/member";
@@ -13,9 +13,9 @@ type Answers = Pick<
 >;
 
 export interface TopologySample {
-  /** Monotonic ms. */
+  /** Returns the monotonic time in milliseconds. */
   readonly now: () => number;
-  /** What the core is given. */
+  /** Receives the events that would be posted to the Raft core. */
   readonly post?: (event: Event) => void;
 }
 
