@@ -128,7 +128,7 @@ export function keepsItsPromises(open: () => Promise<Store>): void {
   });
 
   test.each(["", "/a", "a/", "a//b", "../a", "a/./b"])("rejects the invalid key %j", async (key) => {
-    await expect(store.put(key, text("x"))).rejects.toThrow("is no key");
+    await expect(store.put(key, text("x"))).rejects.toThrow("is not a valid object key");
   });
 
   test(`lists ${MANY} objects with their sizes, and deletes them`, async () => {
