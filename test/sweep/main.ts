@@ -1,15 +1,14 @@
 /**
- * Whether any option that admission takes stops a cluster: `make sweep`.
+ * `make sweep` checks whether any MySQL option that admission accepts can break a cluster.
  *
- *   SEED=7       the order, and so who is tried together; printed, and by the clock where it is not given
- *   N=4          so many groups; all where it is not given
- *   ONLY=a,b     these options alone
- *   WAY=start    one way alone: start, creation, online (trial.ts)
- *   GROUP=1      so many options share a cluster; 80 where it is not given
- *   MINUTES=4    begins nothing that would end after that; `make sweep RESUME=1` goes on where it ended
+ * - SEED=7 determines the order and grouping of options. It defaults to the current time and is printed.
+ * - N=4 limits the number of groups. By default, all are tested.
+ * - ONLY=a,b tests only these options.
+ * - WAY=start selects one mode: start, creation or online (see trial.ts).
+ * - GROUP=1 is the number of options that share a cluster. It defaults to 80.
+ * - MINUTES=4 starts no trial that would finish later. Continue with `make sweep RESUME=1`.
  *
- * Harmless options share a cluster. Of a group that stops the options are found that did it, and the rest is
- * tried again.
+ * If a group of options breaks its cluster, the sweep isolates the responsible options and retries the rest.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -24,9 +23,9 @@ const FILE = join(__dirname, "../../out/sweep.json");
 interface Trial {
   readonly way: SweepMode;
   readonly settings: readonly Setting[];
-  /** They stopped a cluster before: a busy machine may have, too. */
+  /** This trial repeats a failed one, because a busy machine may have caused the failure. */
   readonly again?: true;
-  /** Who of them did it. */
+  /** The state of the search for the responsible options. */
   readonly search?: Search<Setting>;
 }
 
@@ -34,14 +33,14 @@ interface Sweep {
   readonly seed: number;
   readonly queue: Trial[];
   readonly tried: string[];
-  /** Single ones that did harm one way: another would find the same. */
+  /** Settings that failed on their own in one mode. Other modes skip them. */
   readonly harmful: string[];
   readonly stopped: string[];
-  /** The cluster goes on, and no client can use it: as the option asks for, maybe. */
+  /** Settings with which the cluster runs but rejects clients, which may be the option's purpose. */
   readonly unusable: string[];
-  /** What members say of options that mysqld does not take. */
+  /** The members' reports of options that mysqld rejected. */
   readonly refused: string[];
-  /** Seconds of the longest trial. */
+  /** The duration of the longest trial, in seconds. */
   longest: number;
 }
 
@@ -52,7 +51,7 @@ const told = (settings: readonly Setting[]): string =>
 function plan(): Sweep {
   const seed = Number(env("SEED") ?? Math.floor(Date.now() / 1_000));
   const [size, only] = [env("GROUP"), env("ONLY")?.split(",")];
-  // The cheapest way first: what is found there need not be found in a cluster of three.
+  // Run the cheapest mode first, so that its failures need not be repeated with three members.
   const queue = WAYS.filter((way) => way === (env("WAY") ?? way)).flatMap((way) => {
     const isWanted = (setting: Setting): boolean =>
       (only?.includes(setting.name) ?? true) && isFor(way, setting);
@@ -62,7 +61,9 @@ function plan(): Sweep {
   return { seed, queue, tried: [], harmful: [], stopped: [], unusable: [], refused: [], longest: 0 };
 }
 
-/** Data are made with some options alone, and started with all that do not say how they are made. */
+/**
+ * The creation mode tests options that affect initialisation. The other modes test all changeable options.
+ */
 const isFor = (way: SweepMode, setting: Setting): boolean =>
   way === "creation" ? isOfData(setting.name) : isChangeable(setting);
 
@@ -85,14 +86,14 @@ async function next(sweep: Sweep, { way, settings: all, again, search }: Trial):
   else sweep.queue.unshift({ way, settings, search: begin(some, problem, isNamedIn(problem)) });
 }
 
-/** By its name, or by a value that is no common word. */
+/** Matches the option's name, or its value if that is too long to be a common word. */
 const isNamedIn =
   (problem: string) =>
   ({ name, value }: Setting): boolean =>
     problem.toLowerCase().replaceAll("-", "_").includes(name) ||
     (value.length > 5 && problem.includes(value));
 
-/** The rest is tried again. */
+/** Records the result of a search, and queues the remaining settings again. */
 function found(sweep: Sweep, { way, settings, search }: Required<Omit<Trial, "again">>): void {
   const { harmful, problem } = search;
   const list = problem.startsWith("stopped") ? sweep.stopped : sweep.unusable;
@@ -100,7 +101,7 @@ function found(sweep: Sweep, { way, settings, search }: Required<Omit<Trial, "ag
   list.push(`${way} ${told(harmful)}${together}: ${problem}`);
   console.log(`FOUND: ${list.at(-1)}`);
   if (harmful.length === 1) sweep.harmful.push(told(harmful));
-  // Of several who are harmless each for himself, one less will do.
+  // If the settings fail only in combination, removing one of them is enough.
   const [first, ...others] = harmful;
   if (first === undefined) return;
   sweep.queue.unshift({ way, settings: settings.filter((one) => told([one]) !== told([first])) });
@@ -129,7 +130,7 @@ async function main(): Promise<void> {
   console.log(`SEED=${sweep.seed}: ${sweep.queue.length} clusters to try`);
   const until = performance.now() + 60_000 * Number(env("MINUTES") ?? Infinity);
   while (performance.now() + 1_000 * sweep.longest < until) {
-    save(sweep); // Whoever ends it amid a trial loses nothing else.
+    save(sweep); // An interruption then loses only the current trial.
     const trial = sweep.queue.shift();
     if (trial === undefined) break;
     await next(sweep, trial);

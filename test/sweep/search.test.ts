@@ -3,7 +3,7 @@ import { after, begin, candidate } from "./search";
 
 const ALL = Array.from({ length: 80 }, (_, at) => at);
 
-/** What is found where these do harm together, and after how many trials. */
+/** Runs a search in which a subset fails if it contains all `culprits`. */
 function find(
   culprits: readonly number[],
   named: readonly number[] = [],
@@ -18,7 +18,7 @@ function find(
   return { found: [...search.harmful], trials };
 }
 
-test("each single one is found, in few trials", () => {
+test("finds any single culprit among 80 elements in fewer than 15 trials", () => {
   for (const one of ALL) {
     const { found, trials } = find([one]);
     expect(found).toEqual([one]);
@@ -26,11 +26,14 @@ test("each single one is found, in few trials", () => {
   }
 });
 
-test("the one that is named is found at once, and nothing is lost where it was not the one", () => {
+test("tries an element named in the error first, and still finds the culprit if that hint is wrong", () => {
   expect(find([33], [33])).toEqual({ found: [33], trials: 1 });
   expect(find([33], [34]).found).toEqual([33]);
 });
 
-test.each([[[3, 77]], [[0, 1]], [[10, 40, 70]]])("%j do harm only together", (culprits) => {
-  expect(find(culprits).found).toEqual(culprits);
-});
+test.each([[[3, 77]], [[0, 1]], [[10, 40, 70]]])(
+  "finds the elements %j, which fail only in combination",
+  (culprits) => {
+    expect(find(culprits).found).toEqual(culprits);
+  },
+);

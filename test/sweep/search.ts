@@ -1,13 +1,13 @@
 /**
- * The few among many that do harm together, found by leaving out one part after the other and then smaller
- * ones ("ddmin": A. Zeller, R. Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002). Pure,
- * and plain data: a search can be interrupted.
+ * Finds a minimal failing subset by omitting successively smaller parts ("ddmin": A. Zeller, R. Hildebrandt,
+ * Simplifying and Isolating Failure-Inducing Input, 2002). The functions are pure and the state is plain
+ * data, so a search can be resumed.
  */
 export interface Search<T> {
-  /** These do harm together. */
+  /** The smallest set known to fail. */
   readonly harmful: readonly T[];
   readonly problem: string;
-  /** Whom the problem names: asked first, and alone. */
+  /** The elements that the error message mentions. They are tried first, without the others. */
   readonly named: readonly T[];
   readonly parts: number;
   /** The part that is left out next. */
@@ -23,7 +23,7 @@ export function begin<T>(
   return { harmful, problem, named: named.length < harmful.length ? named : [], parts: 2, at: 0 };
 }
 
-/** Whom to try next; undefined = none of `harmful` can be spared. */
+/** Returns undefined when `harmful` is minimal. */
 export function candidate<T>({ harmful, named, parts, at }: Search<T>): readonly T[] | undefined {
   if (harmful.length < 2 || at >= parts) return undefined;
   if (named.length > 0) return named;
@@ -31,7 +31,7 @@ export function candidate<T>({ harmful, named, parts, at }: Search<T>): readonly
   return harmful.filter((_, index) => Math.floor(index / size) !== at);
 }
 
-/** After the candidate was tried. `problem`: the harm that it did; undefined = none. */
+/** Records the result of trying the next subset. `problem` is undefined if it passed. */
 export function after<T>(search: Search<T>, problem: string | undefined): Search<T> {
   const { harmful, named, parts, at } = search;
   if (problem !== undefined) {

@@ -1,6 +1,6 @@
 /**
- * Whether a cluster goes on with options: real agents and mysqlds, created with them or given them while it
- * runs.
+ * Tests whether a cluster of real agents and mysqlds works with a set of options, given either at creation or
+ * while it runs.
  */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { effective, onlineOptions } from "../../api/plan/effectiveOptions";
@@ -10,30 +10,34 @@ import { sleep, waitUntil } from "../../testkit/waits";
 import type { Setting } from "./values";
 
 /**
- * From the cheapest on. start: one member is started with them, on data that are there. creation: it makes
- * its data with them. online: three members that run are given them, restarted, and lose two primaries and a
- * volume.
+ * The modes, cheapest first:
+ * - start: one member starts with the options on existing data.
+ * - creation: one member initialises its data with the options.
+ * - online: three running members receive the options, restart, and lose two primaries and a volume.
  */
 export const WAYS = ["start", "creation", "online"] as const;
 export type SweepMode = (typeof WAYS)[number];
 
-/** A start of three members on a busy machine; who has stopped costs this much, unless mysqld says why. */
+/**
+ * Allows three members to start on a busy machine. A broken cluster takes this long to detect, unless mysqld
+ * reports an error.
+ */
 const SETTLED_MS = 90_000;
-/** For the account of an application to be made, and mysqld to come again if it ended meanwhile. */
+/** Allows time to create the application's account, and to restart mysqld if it has exited. */
 const CLIENT_MS = 45_000;
 
 export interface Outcome {
-  /** Why the cluster stopped; undefined = it goes on. */
+  /** The reason why the cluster stopped working, if it did. */
   readonly stopped?: string;
-  /** Why clients cannot use it all the same. */
+  /** The reason why clients cannot use the running cluster. */
   readonly unusable?: string;
-  /** What members said of their options. */
+  /** The options that members reported as rejected. */
   readonly refused: readonly string[];
 }
 
 type Config = Readonly<Record<string, string>>;
 
-/** The one that runs: whoever ends this process ends its children first. */
+/** The current cluster, whose processes must be stopped before this process exits. */
 let running: Cluster | undefined;
 export const endTrial = async (): Promise<void> => running?.close();
 
@@ -44,7 +48,7 @@ export async function tryOut(way: SweepMode, settings: readonly Setting[]): Prom
   return typeof cluster === "string" ? { refused: [], stopped: cluster } : use(cluster, way, config);
 }
 
-/** @throws where the agents do not answer in time: a busy machine may be the cause */
+/** Throws if the agents do not respond in time, which a busy machine can also cause. */
 function start(way: SweepMode, config: Config): Promise<Cluster> {
   const isOnline = way === "online";
   return Cluster.start({
@@ -52,7 +56,7 @@ function start(way: SweepMode, config: Config): Promise<Cluster> {
     net: 40,
     members: isOnline ? 3 : 1,
     template: way !== "creation",
-    // As the least that the controller gives.
+    // This is the smallest buffer pool that the controller configures.
     config: { innodb_buffer_pool_size: "32M", ...(!isOnline && config) },
   });
 }
@@ -80,17 +84,17 @@ async function use(cluster: Cluster, way: SweepMode, config: Config): Promise<Ou
   }
 }
 
-/** What the controller would write of them into my.cnf, without its defaults. */
+/** Returns the options as the controller would write them to my.cnf, without its defaults. */
 function asTold(settings: readonly Setting[]): Config {
   const asked = Object.fromEntries(settings.map(({ name, value }) => [name, value]));
   const [all, defaults] = [effective(asked, 2 ** 30), effective({}, 2 ** 30)];
   return Object.fromEntries(Object.entries(all).filter(([name]) => name in asked || !(name in defaults)));
 }
 
-/** mysqld has ended, and its next start will end the same way. */
+/** Matches errors after which restarting mysqld would fail in the same way. */
 export const ENDS = /mysqld (ended while starting|could not make)/;
 
-/** As the cluster's own, but gives up as soon as mysqld has said why it does not start. */
+/** Waits for a healthy cluster, but fails as soon as mysqld reports why it cannot start. */
 async function settled(cluster: Cluster, above = 0): Promise<Instance> {
   let isDone = false;
   const watch = async (): Promise<never> => {
@@ -126,10 +130,7 @@ async function failOver(cluster: Cluster): Promise<void> {
   await settled(cluster, term);
 }
 
-/**
- * A replica's volume is lost, and its primary has purged what it would have to replay: another's data are
- * copied.
- */
+/** Wipes a replica's volume and purges the primary's binary logs, which forces a clone. */
 async function loseVolume(cluster: Cluster): Promise<void> {
   const primary = await settled(cluster);
   const lost = cluster.instances.find((instance) => instance !== primary);
@@ -139,7 +140,7 @@ async function loseVolume(cluster: Cluster): Promise<void> {
   await primary.sql("FLUSH BINARY LOGS");
   const logs = (): Promise<Record<string, unknown>[]> => primary.sql("SHOW BINARY LOGS");
   const last = String((await logs()).at(-1)?.["Log_name"]);
-  // One that is still sent to somebody stays.
+  // MySQL does not purge a log that is still being sent to a replica.
   await waitUntil("the purge", async () => {
     await primary.sql(`PURGE BINARY LOGS TO '${last}'`);
     return (await logs())[0]?.["Log_name"] === last;
@@ -154,7 +155,7 @@ async function loseVolume(cluster: Cluster): Promise<void> {
   await waitUntil("the member whose volume was lost", isBack, SETTLED_MS);
 }
 
-/** What mysqld did not take. @throws Error where it did not start with them, and has those before */
+/** Lists the options that mysqld rejected. Throws if mysqld failed to start and the options were reverted. */
 async function refusals(cluster: Cluster): Promise<string[]> {
   const each = (await statuses(cluster)).flatMap(({ options }) => Object.entries(options?.refused ?? {}));
   const ended = each.find(([, why]) => ENDS.test(why));
@@ -162,7 +163,7 @@ async function refusals(cluster: Cluster): Promise<string[]> {
   return [...new Set(each.map(([name, why]) => `${name}: ${why}`))];
 }
 
-/** As the application. */
+/** Writes as the application, and returns the error if that keeps failing. */
 async function whyUnusable(cluster: Cluster): Promise<string | undefined> {
   const use = async (): Promise<void> => {
     const connection = await connectApp((await cluster.endpoint())?.ip ?? "", 10_000);
@@ -180,7 +181,7 @@ async function whyUnusable(cluster: Cluster): Promise<string | undefined> {
   );
 }
 
-/** With what its agents complained of last. */
+/** Adds each member's phase and last logged error to the message. */
 async function lastWords(cluster: Cluster, error: unknown): Promise<string> {
   const phases = (await statuses(cluster)).map(({ name, phase }) => `${name}: ${phase}`);
   const complaints = (await cluster.logTails(60)).flatMap((tail) => {
