@@ -76,9 +76,10 @@ async function next(sweep: Sweep, { way, settings: all, again, search }: Trial):
   const { stopped, unusable, refused } = await tryOut(way, some);
   const seconds = (performance.now() - startedAt) / 1_000;
   sweep.longest = Math.max(sweep.longest, seconds);
-  const problem = stopped === undefined ? unusable && `no client: ${unusable}` : `stopped: ${stopped}`;
+  const problem =
+    stopped === undefined ? unusable && `clients cannot write: ${unusable}` : `stopped: ${stopped}`;
   const what = some.length <= 2 ? told(some) : `${some.length} options`;
-  console.log(`${way}, ${what}: ${problem ?? "goes on"} (${seconds.toFixed(0)} s)`);
+  console.log(`${way}, ${what}: ${problem ?? "passed"} (${seconds.toFixed(0)} s)`);
   sweep.refused.push(...refused.filter((one) => !sweep.refused.includes(one)));
   if (search !== undefined) sweep.queue.unshift({ way, settings, search: after(search, problem) });
   else if (problem === undefined) sweep.tried.push(...some.map((one) => `${way} ${told([one])}`));
@@ -111,7 +112,7 @@ function found(sweep: Sweep, { way, settings, search }: Required<Omit<Trial, "ag
 function summary({ tried, refused, unusable, stopped }: Sweep): void {
   const values = new Set(tried.map((one) => one.slice(one.indexOf(" ") + 1)));
   const options = new Set([...values].map((one) => one.split("=")[0]));
-  for (const one of refused) console.log(`told: ${one}`);
+  for (const one of refused) console.log(`rejected by mysqld: ${one}`);
   for (const one of unusable) console.log(`clients are refused: ${one}`);
   for (const one of stopped) console.log(`STOPPED: ${one}`);
   console.log(`${options.size} options, ${values.size} values, clusters that stopped: ${stopped.length}`);

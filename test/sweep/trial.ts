@@ -175,7 +175,7 @@ async function whyUnusable(cluster: Cluster): Promise<string | undefined> {
       connection.destroy();
     }
   };
-  return waitUntil("a client", () => use().then(() => true), CLIENT_MS).then(
+  return waitUntil("a successful client write", () => use().then(() => true), CLIENT_MS).then(
     () => undefined,
     (error: unknown) => String(error),
   );
