@@ -1,6 +1,6 @@
 /**
- * Legal values far from the default, for each option that admission takes: the least, the greatest, each
- * word, and what a security policy or an old my.cnf would say. They are those of the tested series.
+ * Valid but extreme values for each option that admission accepts in the tested series: the minimum, the
+ * maximum, enum values, and values typical of security policies or old my.cnf files.
  */
 import { optionNames, optionInfo, type OptionInfo } from "../../api/mysql/options";
 import { isReserved } from "../../api/mysql/reserved";
@@ -14,7 +14,7 @@ export interface Setting {
   readonly value: string;
 }
 
-/** Text has no range, and some numbers are harmful in between: what people write. */
+/** Realistic values for text options, which have no range, and for numbers that can be harmful mid-range. */
 const WRITTEN: Readonly<Record<string, readonly string[]>> = {
   authentication_policy: ["caching_sha2_password", "sha256_password", "*", "*,*", "mysql_native_password"],
   binlog_expire_logs_seconds: ["0", "1", "4294967295"],
@@ -22,7 +22,7 @@ const WRITTEN: Readonly<Record<string, readonly string[]>> = {
   character_set_filesystem: ["latin1"],
   character_set_server: ["latin1", "utf16", "binary"],
   check_table_functions: ["WARN", "ABORT"],
-  // Longer than a copy may stand still; and speeds at which it takes a test no minutes.
+  // The delay exceeds the clone stall timeout. The bandwidths are high enough to keep a test short.
   clone_delay_after_data_drop: ["0", "35"],
   clone_max_data_bandwidth: ["0", "8", "1048576"],
   clone_max_network_bandwidth: ["8", "1048576"],
@@ -53,11 +53,11 @@ const WRITTEN: Readonly<Record<string, readonly string[]>> = {
   innodb_monitor_enable: ["all"],
   innodb_monitor_reset: ["all"],
   innodb_monitor_reset_all: ["all"],
-  // More of both would take the asynchronous requests of all others on this machine.
+  // More read and write threads would exhaust the machine's shared limit on asynchronous I/O requests.
   innodb_read_io_threads: ["1", "16"],
   innodb_stats_method: ["nulls_unequal"],
   innodb_temp_data_file_path: ["ibtmp1:12M:autoextend:max:64M"],
-  // More need a larger redo log, as admission says.
+  // Admission requires a larger redo log for higher values.
   innodb_thread_concurrency: ["1", "40"],
   innodb_tmpdir: ["/tmp"],
   innodb_write_io_threads: ["1", "16"],
@@ -81,35 +81,33 @@ const WRITTEN: Readonly<Record<string, readonly string[]>> = {
   replica_load_tmpdir: ["/tmp"],
   secure_file_priv: ["", "/tmp"],
   session_track_system_variables: ["*", ""],
-  // OFF would ask this machine's name server about the addresses of a test.
+  // OFF would send the test's addresses to the machine's DNS server.
   skip_name_resolve: ["ON"],
   slave_load_tmpdir: ["/tmp"],
   slow_query_log_file: ["slow.log"],
-  // Defaults of former releases.
+  // These include the defaults of earlier MySQL releases.
   thread_stack: ["131072", "196608", "262144", "286720", "2097152"],
   tls_ciphersuites: ["TLS_AES_256_GCM_SHA384", ""],
   tls_version: ["TLSv1.2", "TLSv1.3"],
   tmpdir: ["/tmp"],
 };
 
-/** Options of which one bounds what the other may be: never in a group together. */
+/** These options constrain each other, so they never share a group. */
 const SAME: Readonly<Record<string, string>> = {
   collation_server: "character_set_server",
   innodb_buffer_pool_size: "innodb_page_size",
 };
 
-/** Plugins that mysqld brings along, and what it notes of statements. */
+/** Built-in plugins and Performance Schema consumers. */
 const SWITCH = /^(archive|blackhole|federated|ngram|ndbinfo|performance_schema_consumer_\w+)$/;
-/**
- * Directories, files and hosts: no value is legal everywhere. Of NDB's, which are for what cannot be on, too.
- */
+/** Directories, files and hosts have no value that is valid everywhere, and NDB cannot be enabled. */
 const UNKNOWN =
   /^(ndb|clone_ssl_)|(_dir|_dirs|_path|_file|_destination|_source|directories|_subject|_component|_host|_user)$/;
 
-/** Of one with more words the first and the last are tried. */
+/** For larger enums, only the first and last values are tested. */
 const WORDS_MAX = 4;
 
-/** Greatest values that take no more of this machine than a test may have. */
+/** Upper limits that keep a test's resource use acceptable. */
 const MOST: readonly (readonly [name: RegExp, most: bigint])[] = [
   [/^performance_schema_/, 5_000n],
   [/(size|ram|mmap|memory|limit|packet|capacity|_len|length)$/, 2n ** 26n],
@@ -117,7 +115,7 @@ const MOST: readonly (readonly [name: RegExp, most: bigint])[] = [
   [/./, 2n ** 31n - 1n],
 ];
 
-/** All that admission takes, by option. */
+/** Lists all values to test that admission accepts, ordered by option. */
 function sweptSettings(): readonly Setting[] {
   return optionNames(version)
     .filter((name) => !isReserved(name) && isBuiltIn(name))
@@ -128,7 +126,6 @@ function sweptSettings(): readonly Setting[] {
     });
 }
 
-/** Whether it can be set on a cluster that was made without it. */
 export const isChangeable = (setting: Setting): boolean => isTaken(setting, shop({ version }));
 
 const isTaken = ({ name, value }: Setting, previous?: ReturnType<typeof shop>): boolean =>
@@ -146,7 +143,7 @@ function farValues(name: string, { type, range, words = [] }: OptionInfo): reado
   return UNKNOWN.test(name) ? [] : ["1"];
 }
 
-/** -1 and 0 often say "by itself" or "none": then the next number is the least. */
+/** -1 and 0 often mean "automatic" or "none", so the next number is tested as the real minimum. */
 const lowest = (least: string): string[] =>
   least === "-1" || least === "0" ? [least, String(Number(least) + 1)] : [least];
 
@@ -156,16 +153,19 @@ function greatest(name: string, most: string): string {
   return String(whole < limit ? whole : limit);
 }
 
-/** So many that most groups are harmless, and the search in one that is not stays short. */
+/** With this size, most groups pass and searching a failing group stays quick. */
 const GROUP = 80;
 
 interface Wish {
   readonly size?: number;
-  /** These alone. */
+  /** Selects the settings to include. */
   readonly isWanted?: (setting: Setting) => boolean;
 }
 
-/** All settings in groups of about that size, each option once in a group. The same seed gives the same. */
+/**
+ * Divides the settings into groups of about `size`, with each option at most once per group. Deterministic
+ * for a given seed.
+ */
 export function groupsOf(seed: number, { size = GROUP, isWanted = () => true }: Wish = {}): Setting[][] {
   const random = new Random(seed);
   const all = sweptSettings().filter(isWanted);
