@@ -1,4 +1,4 @@
-/** Images from a catalog, and with a release: whole runs of the controller. */
+/** Tests image catalogs and automatic patch upgrades through full reconciliations. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { faultOfImage } from "../../api/mysql/catalog";
 import { sample } from "../../testkit/controller/fakes";
@@ -14,7 +14,7 @@ beforeEach(() => {
 const catalog = (data: object, namespace = "retail"): void =>
   w.kube.put({ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "mysql", namespace }, data } as never);
 
-/** Of the StatefulSets, each once. */
+/** Lists the distinct images of the StatefulSets. */
 const images = (): unknown[] => {
   const all = w.kube.all("StatefulSet") as unknown as {
     readonly spec: { readonly template: { readonly spec: { readonly containers: { image: string }[] } } };
@@ -30,7 +30,7 @@ async function runs(times: number): Promise<void> {
   }
 }
 
-test("a new cluster has the catalog's image from its first pod on, and follows when that changes", async () => {
+test("a new cluster starts with the catalog's image and is updated when the catalog changes", async () => {
   catalog({ "9.7": "corp/mysql:9.7.4" });
   w.kube.put(sample({ imageCatalog: "mysql" }));
   await w.run();
@@ -105,7 +105,7 @@ test.each([
   ["there is none", undefined, /mysql does not exist\. Make a ConfigMap/],
   ["it lacks the version", { "8.4": "corp/mysql:8.4" }, /has no image of MySQL 9\.7\. Add the key "9\.7"/],
   ["an image that changes", { "9.7": "corp/mysql:latest" }, /another image from day to day/],
-])("%s: no pod is made, and the cluster says why", async (_, data, says) => {
+])("creates no pods and reports Stalled when %s", async (_, data, says) => {
   if (data) catalog(data);
   w.kube.put(sample({ imageCatalog: "mysql" }));
   await w.run();
@@ -113,7 +113,7 @@ test.each([
   expect(w.condition("Stalled")).toMatchObject({ reason: "ImagePull", message: expect.stringMatching(says) });
 });
 
-test("another cluster's turn comes first", async () => {
+test("a cluster keeps its image while another cluster is ahead of it in the update order", async () => {
   catalog({ "9.7": "corp/mysql:9.7.4" });
   w.kube.put(sample({ imageCatalog: "mysql" }));
   await w.run();
@@ -135,13 +135,13 @@ describe("maintenance.upgrade: patch", () => {
   });
   const next = (...of: Parameters<typeof cluster>) => fromRelease(cluster(...of), "mysql", () => "9.7.5");
 
-  test("the patch of the release, where an older one runs", () => {
+  test("selects the release's patch version only when an older patch is running", () => {
     expect(next("patch")).toEqual({ image: "mysql:9.7.5" });
     expect([next("none"), next("patch", "9.7.4")]).toEqual([undefined, undefined]);
     expect(fromRelease(cluster("patch"), "mysql", () => "9.7.4")).toBeUndefined();
   });
 
-  test("a catalog's, too, waits for the window", async () => {
+  test("a catalog update waits for the maintenance window", async () => {
     catalog({ "9.7": "corp/mysql:9.7.4" });
     const maintenance = { windows: [{ schedule: "0 3 * * *", duration: "2h" }], upgrade: "patch" } as const;
     w.kube.put(sample({ imageCatalog: "mysql", maintenance }));
@@ -166,4 +166,4 @@ test.each([
   ["registry.example:5000/mysql", "has neither a tag nor a digest"],
   ["mysql:latest", "is another image from day to day"],
   ["my sql:9", "is not an image"],
-])("%s as an entry", (image, fault) => expect(faultOfImage(image)).toBe(fault));
+])("validates the catalog entry %s", (image, fault) => expect(faultOfImage(image)).toBe(fault));

@@ -1,4 +1,4 @@
-/** Finds the image that a cluster is to have, and writes down the one that it takes. */
+/** Resolves a cluster's MySQL image and records the choice in an annotation. */
 import { ANNOTATION } from "../../api/kinds/labels";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
@@ -12,7 +12,10 @@ import { findCatalog } from "./findCatalog";
 import { turnOf, type Peer } from "./turn";
 import { fromCatalog, fromRelease, type Wanted } from "./wanted";
 
-/** The run after it has the image: this one stands on the former, and makes no pod (run/keptEngine.ts). */
+/**
+ * A newly recorded image takes effect in the next reconciliation. The current one still sees the previous
+ * image and creates no pods with the new one (run/keptEngine.ts).
+ */
 export async function reconcileCatalog(context: Context): Promise<Partial<Observed>> {
   const { cluster, settings } = context;
   const { image, imageCatalog } = cluster.spec;
@@ -24,7 +27,7 @@ export async function reconcileCatalog(context: Context): Promise<Partial<Observ
     imageCatalog === undefined
       ? fromRelease(cluster, settings.engineRepository ?? settings.images.engine)
       : fromCatalog(cluster, images);
-  // Without an image of its own there is nothing that a pod could be made of.
+  // Pods cannot be created until an image has been recorded.
   const blocked = imageCatalog !== undefined && taken === undefined && { prerequisitesUnknown: true };
   if (wanted === undefined || ("image" in wanted && wanted.image === taken)) return {};
   if ("fault" in wanted) return { catalog: { fault: wanted.fault }, ...blocked };
@@ -44,7 +47,7 @@ async function recordCatalog({ kube, cluster }: Context, location?: string): Pro
 
 type Held = { readonly waitsFor: string; readonly isWindow?: true };
 
-/** A person's own change of the spec never comes here: it waits for nobody. */
+/** Only automatic updates are delayed here. A user's own change to the spec takes effect immediately. */
 async function heldUp(
   context: Context,
   wanted: Extract<Wanted, { image: string }>,
@@ -58,7 +61,10 @@ async function heldUp(
   return waitsFor === undefined ? undefined : { waitsFor };
 }
 
-/** Who follows the same entry. Of a release that is everybody; a catalog of one's own namespace is one's own. */
+/**
+ * Returns the cluster as a peer if it uses the same image source. Patch upgrades are ordered across all
+ * namespaces, and catalog updates within one namespace.
+ */
 function peerOf({ metadata, spec, status }: MySQLCluster, source: string, namespace: string): Peer[] {
   const taken = noteOf({ metadata });
   const isNear = spec.imageCatalog === undefined || metadata.namespace === namespace;

@@ -1,10 +1,10 @@
-/** Images of MySQL that clusters take from a catalog, or with a release of Porpoise. */
+/** Selects MySQL images from an image catalog or from the patch versions of this Porpoise release. */
 import { DEGRADED_MS } from "../run/pace";
 import type { Reconciler } from "../run/reconciler";
 import { bad, stuck } from "../run/status/facts";
 import { reconcileCatalog } from "./reconcile";
 
-/** Comes first: it says what pods run on. */
+/** Runs early, because it determines the image of the pods. */
 export const imageCatalogReconciler: Reconciler = {
   name: "catalog",
   rights: [
@@ -25,7 +25,7 @@ export const imageCatalogReconciler: Reconciler = {
       ...(text ? [bad("ConfigApplied", next.isWindow ? "WindowPending" : "RestartPending", text)] : []),
     ];
   },
-  // The note that it has taken one is a change of its object; the others hear of it here.
+  // The other reconcilers see a newly recorded image only in the next reconciliation, so one is scheduled.
   comeAgainMs: (_, { catalog: found, prerequisitesUnknown }) =>
     prerequisitesUnknown && !found?.fault ? DEGRADED_MS : undefined,
 };

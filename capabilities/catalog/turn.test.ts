@@ -4,7 +4,7 @@ import { turnOf, type Peer } from "./turn";
 const NOW = Date.parse("2026-11-21T12:00:00Z");
 type State = "old" | "well" | "busy" | "ill" | "away";
 
-/** Clusters a, b, c … with the next image, or with the former one. */
+/** Builds the clusters a, b, c and so on, each with the new or the previous image. */
 const peersOf = (states: readonly State[]): Peer[] =>
   states.map((state, at) => ({
     key: `retail/${String.fromCharCode(97 + at)}`,
@@ -17,7 +17,6 @@ const peersOf = (states: readonly State[]): Peer[] =>
     isAway: state === "away",
   }));
 
-/** Who may begin now. */
 const begin = (...states: State[]): string[] => {
   const peers = peersOf(states);
   const may = ({ key, taken }: Peer) =>
@@ -35,7 +34,7 @@ test.each<[string, State[], string[]]>([
   ["a stopped one holds nobody up", ["away", "old", "old"], ["b"]],
 ])("%s", (_, states, who) => expect(begin(...states)).toEqual(who));
 
-test("who waits says for whom, and since when", () => {
+test("a waiting cluster names the cluster that blocks it, with the start time if that is overdue", () => {
   const waits = (...states: State[]) =>
     turnOf("retail/c", "mysql:9.7.5", { peers: peersOf(states), now: NOW });
   expect(waits("busy", "old", "old")).toBe("its turn: retail/a takes mysql:9.7.5 first");

@@ -1,7 +1,8 @@
 /**
- * Whether a cluster takes the image that its catalog has now. One begins; then as many at a time as have got
- * well with it. One that does not get well ends it for all others. Every cluster decides for itself, by the
- * same list in the same order, so two of them do not take one turn. Pure.
+ * Staggers an image update across clusters. One cluster goes first. After that, as many clusters update
+ * concurrently as are already healthy on the new image. A cluster that does not become healthy halts the
+ * update for all others. Each cluster decides independently from the same sorted list, so no two clusters
+ * claim the same slot. Pure.
  */
 import type { Taken } from "../../api/mysql/catalog";
 
@@ -9,16 +10,19 @@ export interface Peer {
   /** "namespace/name" */
   readonly key: string;
   readonly taken: Taken;
-  /** It serves, and every instance is as its spec wants it with the image that it has taken. */
+  /** The cluster is Ready, and every instance is up to date and runs the recorded image. */
   readonly isWell: boolean;
-  /** Stopped, paused, being deleted: it takes no turn. */
+  /** The cluster is stopped, paused or being deleted, so it is skipped. */
   readonly isAway: boolean;
 }
 
-/** A rolling restart of most clusters takes less. */
+/** Longer than the rolling restart of most clusters. */
 const PATIENCE_MS = 15 * 60_000;
 
-/** @param peers all that follow the same entry, this one too. @returns what it waits for; undefined = its turn */
+/**
+ * Returns what the cluster `key` is waiting for, or undefined if it may update now. `peers` lists all
+ * clusters with the same image source, including this one.
+ */
 export function turnOf(
   key: string,
   image: string,

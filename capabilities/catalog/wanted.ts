@@ -1,4 +1,4 @@
-/** Which image a cluster is to have that names none itself. Pure. */
+/** Determines the image of a cluster that does not set `spec.image`. Pure. */
 import { faultOfImage, imageIn, takenImage, type Catalog } from "../../api/mysql/catalog";
 import { parseVersion, patchOf, seriesOf, shippedPatch } from "../../api/mysql/versions";
 import type { Cluster } from "../cluster/cluster";
@@ -6,10 +6,10 @@ import { catalogNamespaces } from "./findCatalog";
 
 export type Wanted =
   | { readonly image: string }
-  /** What a person has to put right, in a sentence. */
+  /** The problem and its remedy, as complete sentences. */
   | { readonly fault: string };
 
-/** @param catalog the ConfigMap's data; undefined = there is none */
+/** `catalog` is the ConfigMap's data, or undefined if the ConfigMap does not exist. */
 export function fromCatalog(cluster: Cluster, catalog: Catalog | undefined): Wanted {
   const { imageCatalog = "", version } = cluster.spec;
   const at = `spec.imageCatalog: ${imageCatalog}`;
@@ -27,8 +27,9 @@ export function fromCatalog(cluster: Cluster, catalog: Catalog | undefined): Wan
 }
 
 /**
- * `maintenance.upgrade: patch`: the patch that this release ships, once an older one runs. One that is named
- * in the spec stays. `shipped` is an argument for tests: a release knows one patch.
+ * Implements `maintenance.upgrade: patch`: selects this release's patch version if an older patch is running.
+ * A patch version that is pinned in the spec is kept. Tests override `shipped`, because a release knows only
+ * one patch per series.
  */
 export function fromRelease(
   cluster: Cluster,
@@ -45,7 +46,7 @@ export function fromRelease(
   return isNewer(next, patchOf(status?.version)) ? { image: `${repository}:${next}` } : kept;
 }
 
-/** Of one series; what runs may not be known yet. */
+/** Returns false for different series, and while the running version is unknown. */
 function isNewer(next: string, runs: string | undefined): boolean {
   const [is, was] = [parseVersion(next), parseVersion(runs ?? "")];
   return was !== undefined && was.series === is?.series && (is.patch ?? 0) > (was.patch ?? 0);

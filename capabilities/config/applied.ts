@@ -1,4 +1,4 @@
-/** Condition ConfigApplied. Pure. */
+/** Computes the ConfigApplied condition. Pure. */
 import { takesOptionsBack } from "../../api/wire/earlierReleases";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { GOOD } from "../../api/kinds/conditions";
@@ -10,7 +10,7 @@ import { epochOf, isBehind } from "../cluster/intent";
 import type { Rollout } from "../run/observed";
 import { bad, good, namesOf, type Facts, type Finding } from "../run/status/facts";
 
-/** mysqld runs with the options of the spec. */
+/** The condition is True when mysqld runs with the options in the spec. */
 export function configApplied(facts: Facts): Finding {
   const { observed, cluster, members } = facts;
   const pending = observed.rollout && restartPending(observed.rollout);
@@ -39,7 +39,7 @@ function restartPending({ outdated, byHand, waitsFor, isWindow }: Rollout): Find
   return bad("ConfigApplied", isWindow ? "WindowPending" : "RestartPending", text.slice(0, 4_000));
 }
 
-/** What of the spec and the Secrets is not carried out; "" = all is. */
+/** Describes the settings in the spec and the Secrets that were not applied. Returns "" if there are none. */
 function refusedOf({ observed, cluster: { metadata, spec, files }, members }: Facts): string {
   const each = [
     refusals(members.answers),
@@ -53,15 +53,15 @@ function refusedOf({ observed, cluster: { metadata, spec, files }, members }: Fa
   return each.filter((one) => one !== undefined).join(" ");
 }
 
-/** Options of the spec that 23bafbb took, and that mysqld does not get any more. */
+/** Describes options that release 0.1.0 accepted and that are no longer passed to mysqld. */
 function leftOut(keys: readonly string[]): string | undefined {
   const found = keys.filter(isLeftOut).map((key) => `${key} ${reservation(key)}`);
   return found.length === 0 ? undefined : `Left out of spec.config: ${found.join("; ")}. Remove it.`;
 }
 
 /**
- * `found`: as the primary tells them. Values of a Secret are told to nobody, and an agent's words are
- * anybody's.
+ * `found` is reported by the primary's agent. Only known keys are printed, because Secret values must never
+ * be shown and the agent's text is untrusted.
  */
 function reserved(found: readonly string[], cluster: string): string | undefined {
   const where = {
@@ -79,7 +79,7 @@ function rootTaken(writer: MemberStatus | undefined): string | undefined {
   return "spec.rootAccess: remote makes the account root@'%', and MySQL has one that somebody else has made: it stays as it is. Drop or rename it, or set rootAccess: local.";
 }
 
-/** What mysqld said of options that it does not take while it runs; undefined = it took all. */
+/** Describes the options that mysqld rejected at run time, if any. */
 function refusals(members: readonly MemberStatus[]): string | undefined {
   const whose = new Map<string, string[]>();
   for (const { name, options } of members)

@@ -7,7 +7,7 @@ import { configMap, optionsOf } from "./reconcile";
 
 const GIB = 1024 ** 3;
 
-test("my.cnf of the smallest cluster", () => {
+test("the my.cnf of a minimal cluster matches the golden file", () => {
   const context = { cluster: sample(), name: "shop", namespace: "retail" };
   expectGolden(
     [configMap(context, optionsOf(context.cluster))],
@@ -15,7 +15,7 @@ test("my.cnf of the smallest cluster", () => {
   );
 });
 
-test("a pool with other memory has a my.cnf of its own", () => {
+test("a pool with a different memory request gets its own my.cnf", () => {
   const readReplicas = [{ name: "reports", resources: { requests: { memory: "4Gi" } } }];
   const cluster = sample({ readReplicas, config: { innodb_buffer_pool_size: "50%" } });
   const { data } = configMap({ cluster, name: "shop", namespace: "retail" }, optionsOf(cluster));
@@ -23,7 +23,7 @@ test("a pool with other memory has a my.cnf of its own", () => {
   expect(data["pool-reports.cnf"]).toContain(`innodb_buffer_pool_size = ${2 * GIB}\n`);
 });
 
-test("the user's options win over the defaults, in any spelling", () => {
+test("user options override the defaults regardless of their spelling", () => {
   const config = {
     "Max-Connections": 800,
     innodb_buffer_pool_size: "70%",
@@ -42,20 +42,20 @@ test.each([
   { memory: 0.25 * GIB, pool: 128, connections: "50" },
   { memory: GIB, pool: 512, connections: "100" },
   { memory: 64 * GIB, pool: 32768, connections: "1000" },
-])("defaults for $memory bytes", ({ memory, pool, connections }) => {
+])("sizes the default options for $memory bytes of memory", ({ memory, pool, connections }) => {
   const options = effective({}, memory);
   expect(options["innodb_buffer_pool_size"]).toBe(String(pool * 1024 ** 2));
   expect(options["max_connections"]).toBe(connections);
 });
 
-test("a value cannot bring a line of its own into my.cnf", () => {
+test("an option value cannot inject a line into my.cnf", () => {
   const context = { cluster: sample(), name: "shop", namespace: "retail" };
   const options = effective({ init_connect: "x\nserver_id = 7" }, GIB);
   const text = configMap(context, { options, poolOptions: {} }).data["my.cnf"] ?? "";
   expect(text).not.toMatch(/^server_id/m);
 });
 
-test("what goes online is what SET GLOBAL takes", () => {
+test("only dynamic options are applied online, in a form that SET GLOBAL accepts", () => {
   const online = onlineOptions({
     innodb_buffer_pool_size: "512M",
     innodb_page_cleaners: "4",
@@ -99,11 +99,11 @@ test.each([
   },
   { name: "static", started: {}, wanted: { innodb_page_cleaners: "4" }, options: ["innodb_page_cleaners"] },
   { name: "unknown: not wrong, only slower", started: {}, wanted: { new_one: "1" }, options: ["new_one"] },
-])("a restart is needed for: $name", ({ started, wanted, options }) => {
+])("lists the options that require a restart when $name", ({ started, wanted, options }) => {
   expect(restartNeeded(started as never, wanted as never)).toEqual(options);
 });
 
-test("an annotation that somebody spoilt is no options", () => {
+test("parses a malformed or missing options annotation as undefined", () => {
   expect(parseOptions("{")).toBeUndefined();
   expect(parseOptions(undefined)).toBeUndefined();
   expect(parseOptions('{"a":"1"}')).toEqual({ a: "1" });

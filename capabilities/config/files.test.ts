@@ -1,4 +1,4 @@
-/** `spec.configFrom`: a file is followed as `config` is, whatever stands in it, and also when it goes. */
+/** Tests `spec.configFrom`, including files that change, contain invalid lines or are deleted. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../kube/objects";
@@ -33,7 +33,7 @@ async function ready(): Promise<void> {
   await w.ready(SPEC);
 }
 
-test("options of files: the last file counts, and config over all", async () => {
+test("later option files override earlier ones, and spec.config overrides all files", async () => {
   await ready();
   expect(effective()).toMatchObject({
     ...{ max_connections: "400", wait_timeout: "60", innodb_page_cleaners: "2", sort_buffer_size: "1M" },
@@ -41,7 +41,7 @@ test("options of files: the last file counts, and config over all", async () => 
   expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
 });
 
-test("a change of the file goes online, or by a rolling restart, as one of config does", async () => {
+test("a change to an option file is applied online or by a rolling restart", async () => {
   await ready();
   more("max_connections=500");
   await w.run();
@@ -52,7 +52,7 @@ test("a change of the file goes online, or by a rolling restart, as one of confi
   expect(w.deleted("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
 });
 
-test("what the rules refuse is left out and told, line by line; the rest applies", async () => {
+test("invalid lines of an option file are ignored and reported, and the other lines are applied", async () => {
   put("ConfigMap", "tuning", {
     "my.cnf":
       "[client]\nport=3306\n[mysqld]\nport = 3306\nmax_conections=5\nmax_connections=lots\nsql_mode=ANSI\n",
@@ -71,7 +71,7 @@ test("what the rules refuse is left out and told, line by line; the rest applies
   expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
 });
 
-test("a new cluster waits for its files; one that runs keeps what they said", async () => {
+test("a new cluster waits for a missing option file, and a running cluster keeps the file's last options", async () => {
   w.kube.put(sample(SPEC));
   await w.run();
   expect(w.kube.all("StatefulSet")).toEqual([]);
@@ -96,7 +96,7 @@ test("a new cluster waits for its files; one that runs keeps what they said", as
   expect(effective()).toMatchObject({ max_connections: "100", wait_timeout: "60" });
 });
 
-test("what the data were made with stays", async () => {
+test("an option file cannot change lower_case_table_names after initialisation", async () => {
   tuning("lower_case_table_names=1");
   more("general_log=1");
   await w.ready(SPEC);

@@ -1,6 +1,6 @@
 /**
- * What a cluster has from a former release, and what somebody wrote into a Secret: told where the user looks,
- * and in nobody's way.
+ * Settings from earlier releases or from Secrets that cannot be applied are reported in ConfigApplied, and do
+ * not block the cluster.
  */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -16,7 +16,7 @@ beforeEach(() => {
 
 const OLD: MySQLClusterSpec = { config: { replica_exec_mode: "IDEMPOTENT", max_connections: 77 } };
 
-test("an option that has become Porpoise's: the cluster goes on, the condition names it, no new one gets it", async () => {
+test("a newly reserved option is reported on an existing cluster and rejected on a new one", async () => {
   await w.ready(OLD);
   expect(w.condition("ConfigApplied")).toEqual({
     status: "False",
@@ -35,7 +35,7 @@ test("an option that has become Porpoise's: the cluster goes on, the condition n
   expect(said({ ...OLD, instances: 5 }, taken)).toEqual([]);
 });
 
-test("its removal restarts nobody", async () => {
+test("removing a reserved option restarts no instance", async () => {
   await w.ready(OLD);
   w.change({ config: { max_connections: 77 } });
   w.serve(VOTERS);
@@ -44,7 +44,7 @@ test("its removal restarts nobody", async () => {
   expect(w.deleted("Pod")).toEqual([]);
 });
 
-test("an option that an agent of a former release does not take back is told, with what to do", async () => {
+test("reports a removed option that an older agent cannot reset, with the remedy", async () => {
   await w.ready({ config: { wait_timeout: 60 } });
   w.change({});
   w.serve(VOTERS, { options: {} });
@@ -60,7 +60,7 @@ test("an option that an agent of a former release does not take back is told, wi
   expect(w.deleted("Pod")).toEqual([]);
 });
 
-test("root is to come from the network, and people have an account in that place: said, with what to do", async () => {
+test("reports a conflict between rootAccess: remote and an existing root account, with the remedy", async () => {
   await w.ready({ rootAccess: "remote" });
   const told = [...w.agents.intents.values()].map((intents) => intents.at(-1)?.remoteRoot);
   expect(new Set(told)).toEqual(new Set([true]));
@@ -72,7 +72,7 @@ test("root is to come from the network, and people have an account in that place
   });
 });
 
-test("a reserved name in a Secret: said with the Secret's name and key, and not with what stands there", async () => {
+test("reports a reserved name in a Secret by Secret and key, without revealing the value", async () => {
   await w.ready();
   w.serve(VOTERS, { reservedNames: ["app/database", "s3cret"] });
   await w.run();

@@ -1,4 +1,7 @@
-/** ConfigMap `<c>-config` with my.cnf; a restart takes it up, dynamic options go to the agents online. */
+/**
+ * Manages the ConfigMap `<cluster>-config`, which holds my.cnf. mysqld reads the file at startup. Dynamic
+ * options are also sent to the agents, which apply them online.
+ */
 import { createHash } from "node:crypto";
 import { depositionOf } from "../../api/kinds/deposed";
 import { ANNOTATION, clusterLabels } from "../../api/kinds/labels";
@@ -20,14 +23,15 @@ export interface ConfigMap extends KubeObject {
 }
 
 /**
- * Options of the instances; of each pool by its name, and of instances with other resources by their ordinal.
+ * `options` applies to the instances. `poolOptions` is keyed by pool name, or by ordinal for an instance with
+ * overridden resources.
  */
 export interface AllOptions {
   readonly options: Options;
   readonly poolOptions: Readonly<Record<string, Options>>;
 }
 
-/** What mysqld gets, group by group: the same options, sized by the group's memory. Pure. */
+/** Every group of members gets the same options, sized for that group's memory. Pure. */
 export function optionsOf(cluster: Cluster): AllOptions {
   const sized = (group: GroupName, ordinal?: number) =>
     effective(configOf(cluster.spec), memoryBytes(groupCluster(cluster, group, ordinal)));
@@ -38,7 +42,6 @@ export function optionsOf(cluster: Cluster): AllOptions {
   return { options: sized(VOTERS), poolOptions: Object.fromEntries([...pools, ...others]) };
 }
 
-/** The ConfigMap of these options. */
 export function configMap(
   context: Pick<Context, "cluster" | "name" | "namespace">,
   { options, poolOptions }: AllOptions,
@@ -66,12 +69,11 @@ export function configMap(
   };
 }
 
-/** Short name for a set of options. */
 export function revision(options: Options): string {
   return createHash("sha256").update(JSON.stringify(options)).digest("hex").slice(0, 10);
 }
 
-/** Applies the ConfigMap. @returns the options in force for the next start. */
+/** Applies the ConfigMap, and returns the options that mysqld will use at its next start. */
 export async function reconcileConfig(context: Context): Promise<Partial<Observed>> {
   const all = optionsOf(context.cluster);
   return {

@@ -1,4 +1,4 @@
-/** my.cnf. */
+/** Manages my.cnf and reports whether its options are in effect. */
 import type { ClusterEvent } from "../../api/kinds/events";
 import { KEEP } from "../../api/kinds/rights";
 import type { Change, Reconciler } from "../run/reconciler";
@@ -23,7 +23,7 @@ export const configReconciler: Reconciler = {
   conditions: (facts) => [whileRunning("ConfigApplied", facts, () => configApplied(facts)), supported(facts)],
   status: ({ observed }) => ({ effective: { ...observed.options } }),
   events: (change) => [...applied(change), ...refused(change)],
-  // No watch tells when the agents have set the options.
+  // No watch event signals that the agents have applied the options, so the controller polls.
   comeAgainMs: (after) =>
     after.phase === "Ready" && conditionIn(after, "ConfigApplied")?.status === "Unknown"
       ? DEGRADED_MS
@@ -31,8 +31,8 @@ export const configReconciler: Reconciler = {
 };
 
 /**
- * The last restart that an option waited for is done. What needs none is in force a moment after it was asked
- * for.
+ * Reports that the last pending restart has finished. Dynamic options get no event, because they take effect
+ * almost immediately.
  */
 function applied({ before, after }: Change): ClusterEvent[] {
   const [was, is] = [conditionIn(before, "ConfigApplied"), conditionIn(after, "ConfigApplied")];
@@ -41,7 +41,7 @@ function applied({ before, after }: Change): ClusterEvent[] {
   return [{ reason: "ConfigApplied", message: "No option waits for a restart any more." }];
 }
 
-/** Once for each sentence. */
+/** Emits an event only when the rejection message changes. */
 function refused({ before, after }: Change): ClusterEvent[] {
   const [was, is] = [conditionIn(before, "ConfigApplied"), conditionIn(after, "ConfigApplied")];
   if (is?.reason !== "Rejected" || (was?.reason === is.reason && was.message === is.message)) return [];

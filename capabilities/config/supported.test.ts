@@ -13,7 +13,7 @@ test.each([
   ],
   ["9.7", "2040-01-01", "False", "VersionEnded", "MySQL 9.7 has not been mended since 2034-04-21."],
   ["9.8.0", "2040-01-01", "True", "AsExpected", "Of MySQL 9.8.0 no last day is known."],
-])("%s on %s: %s %s %s", (version, day, ...said) => {
+])("for MySQL %s on %s, Supported is %s with reason %s", (version, day, ...said) => {
   const { type, status, reason, message } = supportFinding(version, new Date(day));
   expect([type, status, reason, message]).toEqual(["Supported", ...said]);
 });

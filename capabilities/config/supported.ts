@@ -1,4 +1,4 @@
-/** Condition Supported: whether MySQL's makers still mend the series that runs. Pure. */
+/** Computes the Supported condition: whether the running MySQL series still receives upstream fixes. Pure. */
 import { seriesNamed, successorOf, supportOf } from "../../api/mysql/series";
 import { seriesOf, patchOf } from "../../api/mysql/versions";
 import { bad, good, type Facts, type Finding } from "../run/status/facts";
@@ -9,7 +9,7 @@ export const supported = ({ cluster, members, now }: Facts): Finding =>
     now,
   );
 
-/** `version`: as a server says it or a spec has it. */
+/** `version` may come from the server or from the spec. */
 export function supportFinding(version: string, now: Date): Finding {
   const series = seriesOf(patchOf(version) ?? version);
   const known = seriesNamed(series);

@@ -1,11 +1,11 @@
-/** What a stop by the clock waits for: nobody is there to see what it would break off. Pure. */
+/** A scheduled stop is unattended, so it waits for any work that it would interrupt. Pure. */
 import type { Context } from "../run/context";
 import { scaling } from "../run/status/scaling";
 
-/** Beyond two intervals: a store may be busy for a moment. */
+/** The lag that is tolerated beyond two archive intervals, because a store can be briefly slow. */
 const LATE_MS = 60_000;
 
-/** What is not archived is on the volumes alone until the cluster runs again. */
+/** Binary logs that are not archived would exist only on the volumes until the cluster starts again. */
 function unarchived({ observed: { archive }, now }: Pick<Context, "observed" | "now">): string | undefined {
   if (!archive) return undefined;
   const { state, sinceMs, intervalMs } = archive;
@@ -15,7 +15,7 @@ function unarchived({ observed: { archive }, now }: Pick<Context, "observed" | "
   return `the archive of binary logs, which is ${Math.round(behindMs / 60_000)} min behind`;
 }
 
-/** As the end of a sentence "waits for"; undefined = the cluster may be stopped. */
+/** Returns what the stop is waiting for, or undefined if the cluster may be stopped. */
 export function busyWith(context: Pick<Context, "members" | "observed" | "now">): string | undefined {
   const { members, observed } = context;
   const { backups, exchange, operation, filling = {}, restoring } = observed;

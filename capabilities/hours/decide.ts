@@ -1,28 +1,31 @@
 /**
- * Stop and start by the clock: the cluster runs while one of its hours is open. It is acted upon when one
- * opens or the last closes, and never between. The schedule starts only a cluster that it has stopped: a user
- * may have stopped a writer in order to promote another site. Pure.
+ * Decides scheduled stops and starts. The cluster runs while one of its `maintenance.hours` windows is open.
+ * The schedule acts only when a window opens or the last one closes. It starts only a cluster that it has
+ * stopped itself, because a user may have stopped a writer in order to promote another site. Pure.
  */
 import { isOpen, lastClosing, type Windows } from "../../api/plan/windows";
 
-/** Within the hours; outside them and stopped by the schedule; outside them and left to the user. */
+/**
+ * `running`: within the operating hours. `resting`: outside them and stopped by the schedule. `manual`:
+ * outside them and under the user's control.
+ */
 export type HoursState = "running" | "resting" | "manual";
 
 export type HoursStep =
   | { readonly do: "nothing" }
-  /** It is as it should be, or it is given up until the next hour: `why`. */
+  /** Only records the state. `why` is the event message if the stop was skipped. */
   | { readonly do: "note"; readonly state: HoursState | undefined; readonly why?: string }
   | { readonly do: "wait"; readonly waitsFor: string }
   | { readonly do: "write"; readonly stopped: boolean; readonly state: HoursState };
 
-/** How long a stop waits for what runs; then the cluster runs on until the next time. */
+/** After this long, a blocked stop is skipped until the operating hours next end. */
 const PATIENCE_MS = 2 * 3_600_000;
 
 export interface HoursInput {
   readonly hours: Windows | undefined;
   readonly noted: string | undefined;
   readonly isStopped: boolean;
-  /** What would suffer from a stop, as the end of a sentence "waits for". */
+  /** What a stop has to wait for, if anything. */
   readonly busy: string | undefined;
   readonly now: Date;
 }

@@ -36,13 +36,13 @@ test.each<[what: string, input: Partial<HoursInput>, step: HoursStep]>([
     { noted: "running", now: night, busy },
     { do: "note", state: "manual", why: `waited two hours for ${busy}` },
   ],
-])("%s", (_, input, step) => {
+])("the schedule %s", (_, input, step) => {
   expect(
     decideHours({ hours, noted: undefined, isStopped: false, busy: undefined, now: noon, ...input }),
   ).toEqual(step);
 });
 
-test("a cluster goes down in the evening, not while it is ill, and comes back in the morning", async () => {
+test("stops a cluster in the evening once it is healthy, and starts it in the morning", async () => {
   const played = new PlayedCluster();
   const at = (time: string) => void (played.nowMs = Date.parse(time));
   const isStopped = () => played.cluster().spec.stopped === true;

@@ -1,4 +1,4 @@
-/** Stops and starts a cluster by `spec.maintenance.hours`. */
+/** Stops and starts a cluster according to `spec.maintenance.hours`. */
 import { ANNOTATION } from "../../api/kinds/labels";
 import { refOf } from "../../kube/objects";
 import { isStopped } from "../cluster/cluster";
@@ -8,7 +8,7 @@ import type { Observed } from "../run/observed";
 import { busyWith } from "./busy";
 import { decideHours } from "./decide";
 
-/** Comes when it is known what else is done with the cluster. */
+/** Runs after the reconcilers whose work can delay a stop. */
 export async function reconcileHours(context: Context): Promise<Partial<Observed>> {
   const { cluster, disruption, kube, now } = context;
   const { metadata, spec } = cluster;
@@ -21,7 +21,7 @@ export async function reconcileHours(context: Context): Promise<Partial<Observed
   });
   if (step.do === "nothing") return {};
   if (step.do === "wait") return { hours: { waitsFor: step.waitsFor } };
-  // Optimistic: whoever writes the spec at this moment goes first, this run comes again.
+  // If the cluster is updated concurrently, this patch fails and the reconciliation is retried.
   const { resourceVersion } = metadata;
   const annotations = { [ANNOTATION.hours]: step.state ?? null };
   const change = { metadata: { resourceVersion, annotations } };

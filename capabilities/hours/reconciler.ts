@@ -1,4 +1,4 @@
-/** Clusters that run in some hours only. */
+/** Stops clusters outside their operating hours. */
 import type { Reconciler } from "../run/reconciler";
 import { reconcileHours } from "./reconcile";
 

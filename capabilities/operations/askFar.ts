@@ -1,6 +1,7 @@
 /**
- * type promote, planned, of a cluster that follows one in another Kubernetes: its leader asks for the writes,
- * and the other's controller gives them (capabilities/sites/far.ts). No spec changes.
+ * Planned promotion of a replica cluster whose source is in another Kubernetes cluster. This cluster's
+ * primary requests a switchover, and the source's controller performs it (capabilities/sites/remoteSite.ts).
+ * Neither spec changes.
  */
 import { errorText } from "../../api/kinds/errorText";
 import { WANTED_MS } from "../../api/wire/site";
@@ -31,7 +32,7 @@ export const askFar: Procedure<object, "ask" | "stop"> = {
     const where = "Its spec.replicaOf has to name this cluster, and its status.replicaOf says how far it is";
     return { steps: step("Running"), effect: "ask", waitsFor: `${source} to give the writes away. ${where}` };
   },
-  isWhole: () => true, // It stops asking by itself.
+  isWhole: () => true, // The request expires automatically.
   cancel: (situation) =>
     takesWrites(situation)
       ? askFar.next(situation)

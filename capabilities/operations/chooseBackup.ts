@@ -1,4 +1,7 @@
-/** The backup that a member can go on from: what came since must be in the primary's binary logs. */
+/**
+ * Selects the backup for a rebuild. The primary's binary logs must contain every transaction since that
+ * backup.
+ */
 import { BACKUP_FOLDERS } from "../../api/wire/backups";
 import { containsGtid, parseGtidSet, type GtidSet, type GtidText } from "../../api/mysql/gtid";
 import { LABEL } from "../../api/kinds/labels";
@@ -11,13 +14,13 @@ export type Choice = { readonly name: string } | { readonly refused: string };
 
 export interface NeededBackup {
   readonly cluster: string;
-  /** One of a cluster that had its name before is another's. */
+  /** Excludes the backups of an earlier cluster with the same name. */
   readonly clusterId: string;
-  /** What the primary's binary logs no longer have; absent = its agent does not say. */
+  /** The GTIDs that were purged from the primary's binary logs. Absent if its agent does not report them. */
   readonly purged?: GtidText;
 }
 
-/** The newest good one that reaches. Pure. */
+/** Returns the newest successful backup that contains all purged transactions. Pure. */
 export function chooseBackup(
   backups: readonly MySQLBackup[],
   { cluster, clusterId, purged }: NeededBackup,
@@ -30,7 +33,8 @@ export function chooseBackup(
   const wayOut = "Make one, or rebuild from: clone.";
   if (!newest) return { refused: `${cluster} has no good backup in its namespace. ${wayOut}` };
   const gone = parseGtidSet(purged ?? "");
-  // A set that is too long for the status is in the manifest alone: the member finds out, and copies then.
+  // A GTID set that is too long for the status is stored only in the manifest. If that backup is too old, the
+  // member detects it and clones instead.
   const reaches = ({ status }: MySQLBackup): boolean => status?.gtid === undefined || has(status.gtid, gone);
   const found = own.find(reaches);
   if (found) return { name: found.metadata.name };
@@ -38,7 +42,7 @@ export function chooseBackup(
   return { refused: `${what}. ${wayOut}` };
 }
 
-/** Whoever may write a status may write anything there: what is no set has nothing. */
+/** A status is untrusted input, so a malformed GTID set returns false. */
 function has(gtids: string, gone: GtidSet): boolean {
   try {
     return containsGtid(parseGtidSet(gtids), gone);
@@ -47,11 +51,10 @@ function has(gtids: string, gone: GtidSet): boolean {
   }
 }
 
-/** A dump leads to no transaction that a member could go on from. */
+/** A logical backup has no position from which a member could resume replication. */
 const isGood = (status: MySQLBackup["status"], clusterId: string): boolean =>
   status?.phase === "Succeeded" && status.path?.startsWith(`${clusterId}/${BACKUP_FOLDERS.clone}/`) === true;
 
-/** As there are now. */
 export async function readChoice(
   { kube, namespace, name, clusterId }: Context,
   purged: GtidText | undefined,

@@ -1,6 +1,4 @@
-/**
- * A cluster that follows a server outside, from its first run to its promotion: whole runs of the controller.
- */
+/** Tests a migration from an external server, from creation to promotion, through full reconciliations. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { instanceHost } from "../../api/kinds/names";
@@ -36,7 +34,7 @@ function putSecret(): void {
 
 beforeEach(() => void (w = new PlayedOperations()));
 
-test("no instance is made before a Job has copied it; Job and link get the Secret as files", async () => {
+test("creates no instance until a Job has copied the data, and mounts the Secret in the Job and the link", async () => {
   w.kube.put(sample({ replicaOf }));
   await w.run();
   expect(JSON.stringify(w.cluster().status)).toContain("Waits for Secret old, which does not exist.");
@@ -95,7 +93,7 @@ describe("promote", () => {
     await w.run();
   });
 
-  test("says what it waits for, and ends when the cluster takes writes", async () => {
+  test("reports what it is waiting for, and succeeds when the cluster accepts writes", async () => {
     expect(w.cluster().status?.replicaOf).toMatchObject({ state: "Following", source: "first:3307" });
     w.ask("act", { type: "promote" });
     await w.run();
@@ -111,7 +109,7 @@ describe("promote", () => {
   test.each([
     ["Cancelled", () => w.cancel("act")],
     ["Failed", () => (w.nowMs += 2 * 3_600_000)],
-  ])("is %s only when the leader has stopped looking, and has not opened", async (phase, end) => {
+  ])("becomes %s only after the primary confirms that it has not opened for writes", async (phase, end) => {
     w.ask("act", { type: "promote", timeout: "1h" });
     await w.run();
     end();
@@ -124,7 +122,7 @@ describe("promote", () => {
     expect(w.status("act")).toMatchObject({ phase, result: expect.stringContaining("open it again") });
   });
 
-  test("a rehearsal only asks", async () => {
+  test("checkOnly reports blockers and changes nothing", async () => {
     outside = { ...OPEN, obstacles: [], notes: ["A note."] };
     w.ask("act", { type: "promote", promote: { checkOnly: true } });
     await w.run();
@@ -192,7 +190,7 @@ describe("promote", () => {
     },
   );
 
-  test("by force only where no server takes writes, and the loss is accepted", async () => {
+  test("a forced promotion requires acceptDataLoss and a source that is not writable", async () => {
     const force = async (name: string, acceptDataLoss: boolean): Promise<string | undefined> => {
       w.ask(name, { type: "promote", promote: { mode: "forced", acceptDataLoss } });
       await w.run();

@@ -1,7 +1,7 @@
 /**
- * type promote, of a cluster that follows a server outside. A person closes that server; the leader sees it,
- * gets the rest and opens (agent/site/outside.ts). By force it opens without, if that server takes no writes
- * that anybody here could see.
+ * Promotion of a cluster that replicates from an external server. The user makes that server read-only. The
+ * primary detects this, applies the remaining transactions and opens for writes (agent/site/outside.ts). A
+ * forced promotion does not wait, provided that the external server is not seen to be writable.
  */
 import { errorText } from "../../api/kinds/errorText";
 import { outsideName } from "../../api/kinds/outside";
@@ -32,7 +32,9 @@ type Effect = "check" | "wait" | "force" | "stop" | "finish";
 const step = (phase: StepNow["phase"], loss?: string): readonly StepNow[] => [
   { name: CUT, phase, message: loss },
 ];
-/** What a forced promotion gives up. Nobody can tell any more once the cluster takes writes. */
+/**
+ * The possible data loss of a forced promotion, which cannot be determined once the cluster accepts writes.
+ */
 const recordedLoss = (situation: Situation): string | undefined => recorded(situation, CUT)?.message;
 const sourceOf = (situation: Situation): string => beforeOf(situation, "outside") ?? "";
 const takesWrites = ({ members }: Situation): boolean => members.leader?.site?.phase === "writes";
@@ -53,7 +55,8 @@ export const cutOver: Procedure<object, Effect> = {
   isWhole: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
   cancel: (situation) =>
     takesWrites(situation) ? cutOver.next(situation) : { steps: step("Running"), effect: "stop" },
-  // The leader is told first: it may open at this very moment.
+  // The operation ends only after the primary is told to stop, because it may be opening for writes right
+  // now.
   giveUp: () => ({ end: undefined, effect: "stop" }),
   async act(context, situation, effect) {
     if (effect === "finish")
@@ -118,7 +121,10 @@ function givenUp(situation: Situation): Decision["end"] {
     : failed(`Not done within ${timeout}: ${rest}`, "TimedOut");
 }
 
-/** Other operations wait behind this one, and may be needed for a primary. */
+/**
+ * Ends the operation without the primary's confirmation, because a queued operation may be needed to restore
+ * a primary.
+ */
 const unsure = (situation: Situation, why: string): Decision["end"] =>
   failed(
     `Ended while it waited for ${why}. Open ${sourceOf(situation)} again only when status.replicaOf.state is Following, and not within ${WANTED_MS / 1_000} s.`,

@@ -1,75 +1,75 @@
-/** What an operation is decided by, and what a decision says; and what each type says of itself. */
+/** Defines the interface that each operation type implements, with its inputs and outputs. */
 import type { Cluster } from "../cluster/cluster";
 import type { Context } from "../run/context";
 import type { End, Operation, RecordStatus, StepNow } from "./record";
 import type { ObservedInstance } from "../cluster/instance";
 import type { Members } from "../cluster/members/members";
 
-/** What is known at the moment, whatever the type. */
+/** The observed state that is available to every operation type. */
 export interface Situation {
   readonly operation: Operation;
   readonly cluster: Cluster;
   readonly instances: readonly ObservedInstance[];
   readonly members: Members;
-  /** A change of members that goes first. */
+  /** A membership change that has to finish first. */
   readonly busy?: string;
-  /** What was done last and is not seen yet. */
+  /** The last disruptive action, if its effect has not been observed yet. */
   readonly settling?: string;
   readonly now: Date;
 }
 
 export interface Decision<Effect = unknown> {
   readonly steps: readonly StepNow[];
-  /** What it waits for; absent while it acts. */
+  /** What the operation is waiting for. Absent while it is making progress. */
   readonly waitsFor?: string;
-  /** More of what was there before, on record before the effect. */
+  /** Additions to `status.before`, which are stored before the effect is executed. */
   readonly before?: Readonly<Record<string, string>>;
-  /** What is done in the world, in the words of its type. */
+  /** The side effect to execute. Each operation type defines its own effects. */
   readonly effect?: Effect;
-  /** After the effect. */
+  /** Ends the operation after the effect has been executed. */
   readonly end?: End;
-  /** Instances whose pods the rolling restart is to take. */
+  /** The instances that the rolling restart has to restart. */
   readonly restart?: readonly string[];
-  /** Agents of older releases are to be replaced now. */
+  /** Agents from older releases have to be updated now. */
   readonly needsCurrentAgents?: true;
-  /** Leadership is on its way: nobody is restarted meanwhile. */
+  /** A switchover is in progress, so no instance may be restarted. */
   readonly handsOver?: boolean;
-  /** An instance is on its way out, and still seems to serve: no other is taken away meanwhile. */
+  /** An instance is shutting down but still looks ready, so no other instance may be disrupted. */
   readonly settling?: string;
 }
 
 /**
- * What a type of operation says of itself, in one object; procedures.ts lists them. The record, the time
- * limit, whose turn it is and what is told meanwhile are the same for all (reconcile.ts, hold.ts).
+ * Implements one operation type; procedures.ts lists them all. Status updates, timeouts and queueing are
+ * shared by all types (reconcile.ts, suspendedOperations.ts).
  *
- * `Facts`: what it alone needs to know; `Effect`: what it alone does. All but `read` and `act` is pure.
+ * `Facts` is the additional state that the type reads, and `Effect` describes its side effects. All methods
+ * except `read` and `act` are pure.
  */
 export interface Procedure<Facts extends object = object, Effect = unknown> {
-  /** It is carried out with stopped clusters, too; all others end when theirs is stopped. */
+  /** The operation also runs on a stopped cluster. Other operations fail when their cluster is stopped. */
   readonly alsoWhileStopped?: true;
-  /** Its own facts, in each run. */
+  /** Reads the type-specific state. Called in every reconciliation. */
   read?(context: Context, situation: Situation): Promise<Facts>;
-  /** Its steps and what is there before; or what it waits for before it may begin. */
+  /** Returns the steps and the initial state to record, or what the operation needs before it can start. */
   begin(situation: Situation & Facts): Beginning;
-  /** The next step; asked anew in each run. */
+  /** Decides the next step. Called in every reconciliation. */
   next(situation: Situation & Facts): Decision<Effect>;
-  /** Asked to stop in the midst: where that leaves nothing half done it ends, else it goes on first. */
+  /** Replaces `next` once the operation is cancelled. Finishes any partly completed step before it ends. */
   cancel(situation: Situation & Facts): Decision<Effect>;
   /**
-   * By its record alone, of a cluster that nothing is done with: nothing is half done, it may end where it
-   * stands.
+   * Whether the stored status shows no partly completed step. Used to end an operation while its cluster is
+   * not being reconciled.
    */
   isWhole(record: RecordStatus): boolean;
-  /** Its time is over. @param end how it ends then */
+  /** Cleans up after a timeout. `end` is the default outcome. */
   giveUp?(situation: Situation & Facts, end: End): Partial<Decision<Effect>>;
   /**
-   * Does what was decided. Each effect may be done twice without harm: a restarted controller cannot know.
-   * @returns the decision that the outcome makes; undefined = the one before holds
+   * Executes an effect. Effects must be idempotent, because a restarted controller cannot know whether they
+   * ran. Returns a decision that replaces the previous one, or undefined to keep it.
    */
   act?(context: Context, situation: Situation & Facts, effect: Effect): Promise<Decision<Effect> | undefined>;
 }
 
-/** By the type that they carry out. */
 export type Procedures = Readonly<Partial<Record<string, Procedure>>>;
 
 export type Beginning =
@@ -80,17 +80,16 @@ export const failed = (result: string, why: End["why"] = "Error"): End => ({ pha
 export const succeeded = (result: string): End => ({ phase: "Succeeded", result });
 export const cancelled = (result: string): End => ({ phase: "Cancelled", why: "Cancelled", result });
 
-/** What is on record of the world before the operation began. */
+/** Returns a value from `status.before`, which records the state before the operation. */
 export function beforeOf({ operation }: Situation, key: string): string | undefined {
   return operation.status?.before?.[key];
 }
 
-/** A step of the record as it stands. */
 export function recorded({ operation }: Situation, name: string) {
   return operation.status?.steps?.find((step) => step.name === name);
 }
 
-/** What the instance lacks to be counted on, with its name; undefined = nothing. */
+/** Returns a `waitsFor` phrase for an instance that is not ready, or undefined if it is ready. */
 export function lacks(
   instance: ObservedInstance,
   { members }: Pick<Situation, "members">,

@@ -1,6 +1,6 @@
 /**
- * A failover while a majority lives. The members elect by themselves, unless `failover.auto` is false: then
- * it is true for as long as that takes.
+ * Failover while the cluster has quorum. The members elect a primary automatically. If `failover.auto` is
+ * false, the operation sets it to true for the duration of the election.
  */
 import { refOf } from "../../kube/objects";
 import { inTerm } from "../cluster/members/leadership";
@@ -56,7 +56,7 @@ function asBefore(situation: Situation): Pick<Decision<SetAuto>, "effect"> {
   return situation.cluster.spec.failover.auto === auto ? {} : { effect: { auto } };
 }
 
-/** Optimistic: whoever writes the spec at this moment goes first, this run comes again. */
+/** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */
 async function setAuto({ kube, cluster }: Context, _: Situation, { auto }: SetAuto): Promise<undefined> {
   const { resourceVersion } = cluster.metadata;
   await kube.patch(refOf(cluster), { metadata: { resourceVersion }, spec: { failover: { auto } } });

@@ -1,6 +1,7 @@
 /**
- * type failover: a primary where there is none. While a majority lives, nothing is lost (electAgain.ts);
- * after its loss one survivor goes on alone (goOnAlone.ts). Which of the two it is, is decided once.
+ * The failover operation restores a primary. With quorum, it holds an election (election.ts). After quorum
+ * loss, one surviving member forms a new cluster (quorumRecovery.ts). The choice is made once, when the
+ * operation starts.
  */
 import type { Procedure, Situation } from "./decision";
 import { ELECT, electAgain } from "./electAgain";
