@@ -102,9 +102,13 @@ describe("catalogs of the same name in both namespaces", () => {
 });
 
 test.each([
-  ["there is none", undefined, /mysql does not exist\. Make a ConfigMap/],
-  ["it lacks the version", { "8.4": "corp/mysql:8.4" }, /has no image of MySQL 9\.7\. Add the key "9\.7"/],
-  ["an image that changes", { "9.7": "corp/mysql:latest" }, /another image from day to day/],
+  ["the catalog does not exist", undefined, /mysql does not exist\. Create a ConfigMap/],
+  [
+    "the catalog lacks the version",
+    { "8.4": "corp/mysql:8.4" },
+    /has no image for MySQL 9\.7\. Add the key "9\.7"/,
+  ],
+  ["the image has a mutable tag", { "9.7": "corp/mysql:latest" }, /uses the mutable tag latest/],
 ])("creates no pods and reports Stalled when %s", async (_, data, says) => {
   if (data) catalog(data);
   w.kube.put(sample({ imageCatalog: "mysql" }));
@@ -124,7 +128,7 @@ test("a cluster keeps its image while another cluster is ahead of it in the upda
   await runs(2);
   expect(images()).toEqual(["corp/mysql:9.7.4"]);
   expect(w.condition("ConfigApplied").message).toBe(
-    "MySQL's image corp/mysql:9.7.5 waits for its turn: retail/bank takes corp/mysql:9.7.5 first.",
+    "The update to image corp/mysql:9.7.5 is waiting for cluster retail/bank to be updated first.",
   );
 });
 
@@ -164,6 +168,6 @@ test.each([
   ["registry.example:5000/db/mysql:9.7.5", undefined],
   [`mysql@sha256:${"a".repeat(64)}`, undefined],
   ["registry.example:5000/mysql", "has neither a tag nor a digest"],
-  ["mysql:latest", "is another image from day to day"],
-  ["my sql:9", "is not an image"],
+  ["mysql:latest", "uses the mutable tag latest"],
+  ["my sql:9", "is not a valid image reference"],
 ])("validates the catalog entry %s", (image, fault) => expect(faultOfImage(image)).toBe(fault));

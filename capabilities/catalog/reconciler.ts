@@ -12,14 +12,14 @@ export const imageCatalogReconciler: Reconciler = {
       apiVersion: "v1",
       kinds: ["ConfigMap"],
       verbs: ["get"],
-      why: "reads the image catalogs that clusters name",
+      why: "reads the image catalogs that clusters refer to",
     },
   ],
   podsDependOnIt: true,
   reconcile: reconcileCatalog,
   conditions({ observed }) {
     const { next, fault } = observed.catalog ?? {};
-    const text = next && `MySQL's image ${next.image} waits for ${next.waitsFor}.`;
+    const text = next && `The update to image ${next.image} is waiting for ${next.waitsFor}.`;
     return [
       ...(fault === undefined ? [] : [stuck("ImagePull", fault)]),
       ...(text ? [bad("ConfigApplied", next.isWindow ? "WindowPending" : "RestartPending", text)] : []),

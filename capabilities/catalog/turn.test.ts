@@ -25,20 +25,24 @@ const begin = (...states: State[]): string[] => {
 };
 
 test.each<[string, State[], string[]]>([
-  ["one begins", ["old", "old", "old"], ["a"]],
-  ["the others wait for it", ["busy", "old", "old"], []],
-  ["then the next", ["well", "old", "old", "old"], ["b"]],
-  ["then as many at once as are well", ["well", "well", "old", "old", "old"], ["c", "d"]],
-  ["those under way count", ["well", "well", "busy", "old", "old"], ["d"]],
-  ["one that does not get well ends it for all", ["well", "well", "well", "ill", "old"], []],
-  ["a stopped one holds nobody up", ["away", "old", "old"], ["b"]],
+  ["one cluster updates first", ["old", "old", "old"], ["a"]],
+  ["the other clusters wait while the first is updating", ["busy", "old", "old"], []],
+  ["the second cluster updates once the first is healthy", ["well", "old", "old", "old"], ["b"]],
+  [
+    "as many clusters update concurrently as are healthy on the new image",
+    ["well", "well", "old", "old", "old"],
+    ["c", "d"],
+  ],
+  ["updates in progress count towards the concurrency limit", ["well", "well", "busy", "old", "old"], ["d"]],
+  ["a cluster that stays unhealthy halts all further updates", ["well", "well", "well", "ill", "old"], []],
+  ["a stopped cluster does not delay the others", ["away", "old", "old"], ["b"]],
 ])("%s", (_, states, who) => expect(begin(...states)).toEqual(who));
 
 test("a waiting cluster names the cluster that blocks it, with the start time if that is overdue", () => {
   const waits = (...states: State[]) =>
     turnOf("retail/c", "mysql:9.7.5", { peers: peersOf(states), now: NOW });
-  expect(waits("busy", "old", "old")).toBe("its turn: retail/a takes mysql:9.7.5 first");
+  expect(waits("busy", "old", "old")).toBe("cluster retail/a to be updated first");
   expect(waits("ill", "old", "old")).toBe(
-    "retail/a to get well with mysql:9.7.5, which it took at 2026-11-21T11:00:00Z",
+    "cluster retail/a to become ready with mysql:9.7.5 (its update started at 2026-11-21T11:00:00Z)",
   );
 });

@@ -32,11 +32,12 @@ export function turnOf(
   const have = present.filter(({ taken }) => taken.image === image);
   const open = have.filter(({ isWell }) => !isWell);
   const late = open.find(({ taken }) => now - Date.parse(taken.at) >= PATIENCE_MS);
-  if (late) return `${late.key} to get well with ${image}, which it took at ${late.taken.at}`;
+  if (late)
+    return `cluster ${late.key} to become ready with ${image} (its update started at ${late.taken.at})`;
   const waiting = present.filter(({ taken }) => taken.image !== image).map((peer) => peer.key);
   const place = waiting.sort().indexOf(key);
   const atOnce = Math.max(1, have.length - open.length);
   if (open.length + Math.max(0, place) < atOnce) return undefined;
   const first = open[0]?.key ?? waiting[0] ?? "";
-  return `its turn: ${first} takes ${image} first`;
+  return `cluster ${first} to be updated first`;
 }

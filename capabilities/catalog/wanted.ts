@@ -15,15 +15,15 @@ export function fromCatalog(cluster: Cluster, catalog: Catalog | undefined): Wan
   const at = `spec.imageCatalog: ${imageCatalog}`;
   if (!catalog)
     return {
-      fault: `${at} does not exist. Make a ConfigMap of that name in namespace ${catalogNamespaces(cluster).join(" or ")}.`,
+      fault: `${at} does not exist. Create a ConfigMap with that name in namespace ${catalogNamespaces(cluster).join(" or ")}.`,
     };
   const image = imageIn(catalog, version)?.trim();
   if (image === undefined || image === "")
-    return { fault: `${at} has no image of MySQL ${version}. Add the key "${seriesOf(version)}".` };
+    return { fault: `${at} has no image for MySQL ${version}. Add the key "${seriesOf(version)}".` };
   const fault = faultOfImage(image);
   return fault === undefined
     ? { image }
-    : { fault: `${at}: ${image} ${fault}. Name one by its tag or digest.` };
+    : { fault: `${at}: ${image} ${fault}. Specify an image with a fixed tag or a digest.` };
 }
 
 /**

@@ -20,22 +20,27 @@ export function configApplied(facts: Facts): Finding {
     !isBehind(member, wantedNow) && member.options?.pending !== true;
   const behind = members.answers.filter((member) => !isAsked(member));
   if (behind.length > 0 || members.answers.length === 0) {
-    const who = behind.length > 0 ? namesOf(behind) : "every instance";
-    return { ...bad("ConfigApplied", GOOD, `Not yet confirmed by ${who}.`), status: "Unknown" };
+    const who = behind.length > 0 ? namesOf(behind) : "any instance";
+    return {
+      ...bad("ConfigApplied", GOOD, `The configuration has not yet been confirmed by ${who}.`),
+      status: "Unknown",
+    };
   }
   const refused = refusedOf(facts);
   if (refused !== "") return bad("ConfigApplied", "Rejected", refused.slice(0, 4_000));
   const others = (cluster.files?.others ?? []).map((one) => ` ${one}`).join("");
-  return good("ConfigApplied", `Every option is in force.${others}`.slice(0, 4_000));
+  return good("ConfigApplied", `All MySQL options are in effect.${others}`.slice(0, 4_000));
 }
 
 function restartPending({ outdated, byHand, waitsFor, isWindow }: Rollout): Finding | undefined {
   if (outdated.length === 0) return undefined;
   const what = [...new Set(outdated.map(({ why }) => why))].join("; ");
   const next = byHand
-    ? "update.strategy is onDelete: delete the pods, replicas first."
-    : `Next: ${waitsFor === undefined ? "a restart" : `waits for ${waitsFor}`}.`;
-  const text = `Waits for a restart of ${namesOf(outdated)}: ${what}. ${next}`;
+    ? " Because update.strategy is onDelete, delete the pods yourself, replicas first."
+    : waitsFor === undefined
+      ? ""
+      : ` Waiting for ${waitsFor}.`;
+  const text = `A restart of ${namesOf(outdated)} is pending (${what}).${next}`;
   return bad("ConfigApplied", isWindow ? "WindowPending" : "RestartPending", text.slice(0, 4_000));
 }
 
@@ -56,7 +61,9 @@ function refusedOf({ observed, cluster: { metadata, spec, files }, members }: Fa
 /** Describes options that release 0.1.0 accepted and that are no longer passed to mysqld. */
 function leftOut(keys: readonly string[]): string | undefined {
   const found = keys.filter(isLeftOut).map((key) => `${key} ${reservation(key)}`);
-  return found.length === 0 ? undefined : `Left out of spec.config: ${found.join("; ")}. Remove it.`;
+  return found.length === 0
+    ? undefined
+    : `Ignored in spec.config: ${found.join("; ")}. Remove ${found.length === 1 ? "this option" : "these options"}.`;
 }
 
 /**
@@ -71,12 +78,12 @@ function reserved(found: readonly string[], cluster: string): string | undefined
   };
   const known = Object.entries(where).flatMap(([key, secret]) => (found.includes(key) ? [secret] : []));
   if (known.length === 0) return undefined;
-  return `A name in Secret ${known.join(", ")} belongs to MySQL or to Porpoise: nothing is made of it. Write another.`;
+  return `A name in Secret ${known.join(", ")} is reserved for MySQL or Porpoise, so the account or database was not created. Choose a different name.`;
 }
 
 function rootTaken(writer: MemberStatus | undefined): string | undefined {
   if (writer?.isRootTaken !== true) return undefined;
-  return "spec.rootAccess: remote makes the account root@'%', and MySQL has one that somebody else has made: it stays as it is. Drop or rename it, or set rootAccess: local.";
+  return "spec.rootAccess: remote needs to create root@'%', but an account with that name already exists and is not managed by Porpoise, so it was left unchanged. Drop or rename it, or set rootAccess: local.";
 }
 
 /** Describes the options that mysqld rejected at run time, if any. */
@@ -87,7 +94,7 @@ function refusals(members: readonly MemberStatus[]): string | undefined {
       whose.set(`${option}: ${why}`, [...(whose.get(`${option}: ${why}`) ?? []), name]);
   if (whose.size === 0) return undefined;
   const each = [...whose].map(([what, names]) => `${names.join(", ")}: ${what}`).join("; ");
-  return `Not taken by mysqld: ${each}. Set another value.`.slice(0, 4_000);
+  return `mysqld rejected an option on ${each}. Set a different value.`.slice(0, 4_000);
 }
 
 function keptBack(instances: readonly ObservedInstance[]): string | undefined {
@@ -97,8 +104,8 @@ function keptBack(instances: readonly ObservedInstance[]): string | undefined {
     const wanted = target.options;
     const gone = Object.keys(pod?.startedWith ?? {}).filter((option) => wanted[option] === undefined);
     const options = gone.filter((option) => isDynamic(option) && !isLeftOut(option));
-    return options.length === 0 ? [] : [`${name} keeps ${options.join(", ")}`];
+    return options.length === 0 ? [] : [`${options.join(", ")} on ${name}`];
   });
   if (found.length === 0) return undefined;
-  return `Removed, and in force until agents of this release take them back: ${found.join("; ")}. Set spec.update.agent: now, or restart the instances.`;
+  return `Removed options are still in effect because agents from an older release cannot reset them: ${found.join("; ")}. Set spec.update.agent: now, or restart the instances.`;
 }

@@ -67,38 +67,48 @@ test("only dynamic options are applied online, in a form that SET GLOBAL accepts
 
 test.each([
   {
-    name: "nothing changed",
+    name: "nothing changes",
     started: { max_connections: "5" },
     wanted: { max_connections: "5" },
     options: [],
   },
   {
-    name: "dynamic: online",
+    name: "a dynamic option changes",
     started: { max_connections: "5" },
     wanted: { max_connections: "6" },
     options: [],
   },
-  { name: "dynamic, new: online", started: {}, wanted: { max_connections: "6" }, options: [] },
+  { name: "a dynamic option is added", started: {}, wanted: { max_connections: "6" }, options: [] },
   {
-    name: "dynamic, removed: the agents bring it back",
+    name: "a dynamic option is removed, which the agents reset online",
     started: { sql_mode: "" },
     wanted: {},
     options: [],
   },
   {
-    name: "static, removed",
+    name: "a static option is removed",
     started: { innodb_page_cleaners: "4" },
     wanted: {},
     options: ["innodb_page_cleaners"],
   },
   {
-    name: "online by its default alone",
+    name: "an option is added that cannot be changed from its default online",
     started: {},
     wanted: { innodb_commit_concurrency: "4" },
     options: ["innodb_commit_concurrency"],
   },
-  { name: "static", started: {}, wanted: { innodb_page_cleaners: "4" }, options: ["innodb_page_cleaners"] },
-  { name: "unknown: not wrong, only slower", started: {}, wanted: { new_one: "1" }, options: ["new_one"] },
+  {
+    name: "a static option is added",
+    started: {},
+    wanted: { innodb_page_cleaners: "4" },
+    options: ["innodb_page_cleaners"],
+  },
+  {
+    name: "an unknown option is added, for which a restart is the safe choice",
+    started: {},
+    wanted: { new_one: "1" },
+    options: ["new_one"],
+  },
 ])("lists the options that require a restart when $name", ({ started, wanted, options }) => {
   expect(restartNeeded(started as never, wanted as never)).toEqual(options);
 });

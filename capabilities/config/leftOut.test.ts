@@ -22,7 +22,7 @@ test("a newly reserved option is reported on an existing cluster and rejected on
     status: "False",
     reason: "Rejected",
     message:
-      "Left out of spec.config: replica_exec_mode belongs to Porpoise: a replica must not pass over rows that differ. Remove it.",
+      "Ignored in spec.config: replica_exec_mode belongs to Porpoise: a replica must not pass over rows that differ. Remove this option.",
   });
   expect([w.condition("Ready").status, w.condition("Stalled").status]).toEqual(["True", "False"]);
   expect(w.events("Refused")).toHaveLength(1);
@@ -52,7 +52,7 @@ test("reports a removed option that an older agent cannot reset, with the remedy
   expect(w.condition("ConfigApplied")).toMatchObject({
     reason: "Rejected",
     message:
-      "Removed, and in force until agents of this release take them back: shop-0 keeps wait_timeout. Set spec.update.agent: now, or restart the instances.",
+      "Removed options are still in effect because agents from an older release cannot reset them: wait_timeout on shop-0. Set spec.update.agent: now, or restart the instances.",
   });
   w.serve(VOTERS, { options: { takesBack: true } });
   await w.run();
@@ -68,7 +68,7 @@ test("reports a conflict between rootAccess: remote and an existing root account
   await w.run();
   expect(w.condition("ConfigApplied")).toMatchObject({
     reason: "Rejected",
-    message: expect.stringMatching(/root@'%'.*stays as it is.*rootAccess: local/),
+    message: expect.stringMatching(/root@'%'.*left unchanged.*rootAccess: local/),
   });
 });
 
@@ -80,7 +80,7 @@ test("reports a reserved name in a Secret by Secret and key, without revealing t
     status: "False",
     reason: "Rejected",
     message:
-      "A name in Secret shop-app (database) belongs to MySQL or to Porpoise: nothing is made of it. Write another.",
+      "A name in Secret shop-app (database) is reserved for MySQL or Porpoise, so the account or database was not created. Choose a different name.",
   });
   expect(w.events("Refused")).toHaveLength(1);
   expect(w.condition("Ready").status).toBe("True");

@@ -38,7 +38,12 @@ function applied({ before, after }: Change): ClusterEvent[] {
   const [was, is] = [conditionIn(before, "ConfigApplied"), conditionIn(after, "ConfigApplied")];
   const isRunning = after.phase === "Ready" || after.phase === "Degraded";
   if (was?.reason !== "RestartPending" || !is || is.status === "False" || !isRunning) return [];
-  return [{ reason: "ConfigApplied", message: "No option waits for a restart any more." }];
+  return [
+    {
+      reason: "ConfigApplied",
+      message: "All pending restarts have finished, and the new configuration is in effect.",
+    },
+  ];
 }
 
 /** Emits an event only when the rejection message changes. */

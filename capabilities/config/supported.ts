@@ -13,13 +13,17 @@ export const supported = ({ cluster, members, now }: Facts): Finding =>
 export function supportFinding(version: string, now: Date): Finding {
   const series = seriesOf(patchOf(version) ?? version);
   const known = seriesNamed(series);
-  if (known === undefined) return good("Supported", `Of MySQL ${version} no last day is known.`);
+  if (known === undefined) return good("Supported", `No end-of-life date is known for MySQL ${version}.`);
   const next = successorOf(series);
-  const way = next === undefined ? "" : ` Go to ${next}.`;
+  const way = next === undefined ? "" : ` Upgrade to ${next}.`;
   const state = supportOf(series, now);
   if (state === "ended")
-    return bad("Supported", "VersionEnded", `MySQL ${series} has not been mended since ${known.ends}.${way}`);
+    return bad(
+      "Supported",
+      "VersionEnded",
+      `MySQL ${series} reached end of life on ${known.ends} and no longer receives security fixes.${way}`,
+    );
   if (state === "ending")
-    return bad("Supported", "VersionEnding", `MySQL ${series} is mended until ${known.ends}.${way}`);
-  return good("Supported", `MySQL ${series} is mended until ${known.ends}.`);
+    return bad("Supported", "VersionEnding", `MySQL ${series} reaches end of life on ${known.ends}.${way}`);
+  return good("Supported", `MySQL ${series} is supported until ${known.ends}.`);
 }

@@ -12,19 +12,19 @@ function unarchived({ observed: { archive }, now }: Pick<Context, "observed" | "
   const reached = state?.to ?? state?.at;
   const behindMs = now.getTime() - (reached === undefined ? sinceMs : Date.parse(reached));
   if (behindMs <= 2 * intervalMs + LATE_MS) return undefined;
-  return `the archive of binary logs, which is ${Math.round(behindMs / 60_000)} min behind`;
+  return `binary log archiving to catch up (${Math.round(behindMs / 60_000)} min behind)`;
 }
 
 /** Returns what the stop is waiting for, or undefined if the cluster may be stopped. */
 export function busyWith(context: Pick<Context, "members" | "observed" | "now">): string | undefined {
   const { members, observed } = context;
   const { backups, exchange, operation, filling = {}, restoring } = observed;
-  if (backups?.active !== undefined) return `MySQLBackup ${backups.active}`;
+  if (backups?.active !== undefined) return `MySQLBackup ${backups.active} to finish`;
   if (exchange) return `MySQLRestore ${exchange.name} to be concluded`;
-  if (restoring) return "its first data";
-  if (operation) return `MySQLOperation ${operation.name}`;
+  if (restoring) return "the initial data to be restored";
+  if (operation) return `MySQLOperation ${operation.name} to finish`;
   const [filled] = Object.keys(filling);
-  if (filled !== undefined) return `the volume of ${filled} to be filled`;
+  if (filled !== undefined) return `the volume of ${filled} to be restored`;
   if (!members.leader) return "a primary";
   const change = scaling(context);
   if (change !== undefined) return change;
@@ -32,7 +32,7 @@ export function busyWith(context: Pick<Context, "members" | "observed" | "now">)
   if (behind !== undefined) return behind;
   const ill = members.all.flatMap((one) => {
     const why = members.lacks(one);
-    return why === undefined ? [] : [`${one.name}: ${why}`];
+    return why === undefined ? [] : [`${one.name} to become ready (${why})`];
   });
-  return ill.length === 0 ? undefined : ill.join("; ");
+  return ill.length === 0 ? undefined : ill.join(" and ");
 }

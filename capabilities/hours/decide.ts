@@ -23,6 +23,7 @@ const PATIENCE_MS = 2 * 3_600_000;
 
 export interface HoursInput {
   readonly hours: Windows | undefined;
+  /** The state that is recorded in the cluster's annotation. */
   readonly noted: string | undefined;
   readonly isStopped: boolean;
   /** What a stop has to wait for, if anything. */
@@ -47,5 +48,9 @@ function decideStop(hours: Windows, busy: string | undefined, now: Date): HoursS
   if (busy === undefined) return { do: "write", stopped: true, state: "resting" };
   const closedMs = lastClosing(hours, now)?.getTime() ?? now.getTime();
   if (now.getTime() - closedMs < PATIENCE_MS) return { do: "wait", waitsFor: busy };
-  return { do: "note", state: "manual", why: `waited two hours for ${busy}` };
+  return {
+    do: "note",
+    state: "manual",
+    why: `Skipped the scheduled stop after waiting two hours for ${busy}. The cluster keeps running until the next scheduled stop.`,
+  };
 }

@@ -7,34 +7,62 @@ const hours = [{ schedule: "0 7 * * 1-5", duration: "12h" }];
 const [noon, evening, night] = ["12:00", "19:10", "21:30"].map(
   (time) => new Date(`2026-11-23T${time}:00Z`),
 ) as [Date, Date, Date];
-const busy = "MySQLBackup nightly";
+const busy = "MySQLBackup nightly to finish";
 
 test.each<[what: string, input: Partial<HoursInput>, step: HoursStep]>([
-  ["no hours", { hours: undefined }, { do: "nothing" }],
-  ["hours taken away", { hours: undefined, noted: "running" }, { do: "note", state: undefined }],
-  ["new ones stop nothing at once", { now: evening }, { do: "note", state: "manual" }],
-  ["in their midst", { noted: "running" }, { do: "nothing" }],
-  ["the end", { noted: "running", now: evening }, { do: "write", stopped: true, state: "resting" }],
-  ["started by hand at night", { noted: "resting", now: evening }, { do: "note", state: "manual" }],
+  ["does nothing without operating hours", { hours: undefined }, { do: "nothing" }],
+  [
+    "clears its state when the hours are removed",
+    { hours: undefined, noted: "running" },
+    { do: "note", state: undefined },
+  ],
+  [
+    "does not stop the cluster immediately when hours are added",
+    { now: evening },
+    { do: "note", state: "manual" },
+  ],
+  ["does nothing during the operating hours", { noted: "running" }, { do: "nothing" }],
+  [
+    "stops the cluster when the hours end",
+    { noted: "running", now: evening },
+    { do: "write", stopped: true, state: "resting" },
+  ],
+  [
+    "records a manual start outside the hours",
+    { noted: "resting", now: evening },
+    { do: "note", state: "manual" },
+  ],
   ["does not stop a cluster again that a user started", { noted: "manual", now: evening }, { do: "nothing" }],
   ["remembers its own stop overnight", { noted: "resting", isStopped: true, now: night }, { do: "nothing" }],
-  ["the morning", { noted: "resting", isStopped: true }, { do: "write", stopped: false, state: "running" }],
-  ["stopped by hand at noon", { noted: "running", isStopped: true }, { do: "nothing" }],
   [
-    "stopped by hand, and the end",
+    "starts the cluster when the hours begin",
+    { noted: "resting", isStopped: true },
+    { do: "write", stopped: false, state: "running" },
+  ],
+  ["respects a manual stop during the hours", { noted: "running", isStopped: true }, { do: "nothing" }],
+  [
+    "records a manual stop when the hours end",
     { noted: "running", isStopped: true, now: evening },
     { do: "note", state: "manual" },
   ],
-  ["a backup runs", { noted: "running", now: evening, busy }, { do: "wait", waitsFor: busy }],
   [
-    "a start waits for nothing",
+    "delays the stop while a backup is running",
+    { noted: "running", now: evening, busy },
+    { do: "wait", waitsFor: busy },
+  ],
+  [
+    "never delays a start",
     { noted: "resting", isStopped: true, busy },
     { do: "write", stopped: false, state: "running" },
   ],
   [
-    "for too long",
+    "skips a stop that is blocked for more than two hours",
     { noted: "running", now: night, busy },
-    { do: "note", state: "manual", why: `waited two hours for ${busy}` },
+    {
+      do: "note",
+      state: "manual",
+      why: `Skipped the scheduled stop after waiting two hours for ${busy}. The cluster keeps running until the next scheduled stop.`,
+    },
   ],
 ])("the schedule %s", (_, input, step) => {
   expect(

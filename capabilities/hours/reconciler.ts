@@ -7,8 +7,6 @@ export const scheduledStopReconciler: Reconciler = {
   reconcile: reconcileHours,
   events: ({ observed }) => {
     const why = observed.hours?.givenUp;
-    return why === undefined
-      ? []
-      : [{ reason: "Missed", message: `Runs on until its hours end the next time: the stop ${why}.` }];
+    return why === undefined ? [] : [{ reason: "Missed", message: why }];
   },
 };

@@ -20,23 +20,32 @@ export const askFar: Procedure<object, "ask" | "stop"> = {
     const { phase, archive } = members.leader?.site ?? {};
     return state === "Following" && phase === "follows" && archive === undefined
       ? { steps: step("Pending"), before: { far: source } }
-      : { waitsFor: `it to follow the primary of ${source}: ${message.replace(/\.$/, "")}` };
+      : {
+          waitsFor: `this cluster to replicate from the primary of ${source}: ${message.replace(/\.$/, "")}`,
+        };
   },
   next(situation) {
     const [{ name, namespace }, source] = [situation.cluster.metadata, beforeOf(situation, "far")];
     if (takesWrites(situation))
       return {
         steps: step("Succeeded"),
-        end: succeeded(`${namespace}/${name} takes writes, and ${source} follows it.`),
+        end: succeeded(
+          `Promoted ${namespace}/${name}: it now accepts writes, and ${source} replicates from it.`,
+        ),
       };
-    const where = "Its spec.replicaOf has to name this cluster, and its status.replicaOf says how far it is";
-    return { steps: step("Running"), effect: "ask", waitsFor: `${source} to give the writes away. ${where}` };
+    const where =
+      "On that cluster, spec.replicaOf must refer to this cluster, and status.replicaOf shows the progress";
+    return { steps: step("Running"), effect: "ask", waitsFor: `${source} to switch over. ${where}` };
   },
   isWhole: () => true, // The request expires automatically.
   cancel: (situation) =>
     takesWrites(situation)
       ? askFar.next(situation)
-      : { steps: step("Skipped"), effect: "stop", end: cancelled("Cancelled: it asks no more.") },
+      : {
+          steps: step("Skipped"),
+          effect: "stop",
+          end: cancelled("Cancelled. The switchover request was withdrawn."),
+        },
   giveUp: () => ({ effect: "stop" }),
   async act(context, { members: { leader } }, effect) {
     const own = leader && ownLeader(context, leader.name);
@@ -45,7 +54,7 @@ export const askFar: Procedure<object, "ask" | "stop"> = {
       return undefined;
     } catch (error) {
       return effect === "ask"
-        ? { steps: step("Running"), waitsFor: `its primary: ${errorText(error)}` }
+        ? { steps: step("Running"), waitsFor: `the primary to accept the request: ${errorText(error)}` }
         : undefined;
     }
   },

@@ -30,15 +30,15 @@ export function chooseBackup(
     .filter(({ metadata, status }) => metadata.deletionTimestamp === undefined && isGood(status, clusterId))
     .sort((a, b) => endedMs(b) - endedMs(a));
   const [newest] = own;
-  const wayOut = "Make one, or rebuild from: clone.";
-  if (!newest) return { refused: `${cluster} has no good backup in its namespace. ${wayOut}` };
+  const wayOut = "Take a new backup, or set rebuild.from: clone.";
+  if (!newest) return { refused: `${cluster} has no successful physical backup in its namespace. ${wayOut}` };
   const gone = parseGtidSet(purged ?? "");
   // A GTID set that is too long for the status is stored only in the manifest. If that backup is too old, the
   // member detects it and clones instead.
   const reaches = ({ status }: MySQLBackup): boolean => status?.gtid === undefined || has(status.gtid, gone);
   const found = own.find(reaches);
   if (found) return { name: found.metadata.name };
-  const what = `${newest.metadata.name} is the newest backup, and the primary's binary logs no longer reach back to it`;
+  const what = `The newest backup, ${newest.metadata.name}, is too old: the primary has purged the binary logs that are needed to catch up from it`;
   return { refused: `${what}. ${wayOut}` };
 }
 

@@ -119,14 +119,17 @@ describe("promote", () => {
     status = FOLLOWS;
     await w.run();
     expect(asked.at(-1)).toEqual({ do: "cutOver", forMs: 0 });
-    expect(w.status("act")).toMatchObject({ phase, result: expect.stringContaining("open it again") });
+    expect(w.status("act")).toMatchObject({
+      phase,
+      result: expect.stringContaining("make it writable again"),
+    });
   });
 
   test("checkOnly reports blockers and changes nothing", async () => {
     outside = { ...OPEN, obstacles: [], notes: ["A note."] };
     w.ask("act", { type: "promote", promote: { checkOnly: true } });
     await w.run();
-    expect(w.status("act").result).toMatch(/^shop can take the writes\. .+ A note\.$/);
+    expect(w.status("act").result).toMatch(/^shop can be promoted\. .+ A note\.$/);
     outside = { ...OPEN, obstacles: ["binlog_format is MIXED."] };
     w.ask("again", { type: "promote", promote: { checkOnly: true } });
     await w.run();
@@ -196,7 +199,7 @@ describe("promote", () => {
       await w.run();
       return w.status(name).result;
     };
-    expect(await force("open", true)).toMatch(/answers, and takes writes/);
+    expect(await force("open", true)).toMatch(/is reachable and accepts writes/);
     outside = { ...OPEN, isWritable: false };
     expect(await force("asks", false)).toMatch(/What may be lost/);
     expect(asked.map((request) => request.do)).not.toContain("take");

@@ -43,7 +43,8 @@ export const isCutOver = ({ before }: RecordStatus): boolean => before?.["outsid
 
 export const cutOver: Procedure<object, Effect> = {
   begin({ cluster, members }) {
-    if (members.leader?.site === undefined) return { waitsFor: "the first copy, and a primary" };
+    if (members.leader?.site === undefined)
+      return { waitsFor: "the initial copy to finish and a primary to be elected" };
     return { steps: step("Pending"), before: { outside: outsideName(cluster.spec.replicaOf) } };
   },
   next(situation) {
@@ -67,9 +68,9 @@ export const cutOver: Procedure<object, Effect> = {
       effect === "stop"
         ? { steps: step("Failed"), end: unsure(situation, why) }
         : waits(why, recordedLoss(situation));
-    if (!own) return unanswered("a primary here");
+    if (!own) return unanswered("this cluster to have a primary");
     return carryOut(effect, { situation, order: (request) => own.order(request) }).catch((error: unknown) =>
-      unanswered(`its primary: ${errorText(error)}`),
+      unanswered(`the primary to accept the request: ${errorText(error)}`),
     );
   },
 };
@@ -84,7 +85,7 @@ function done(situation: Situation): Decision<Effect> {
   const loss = recordedLoss(situation);
   const lost = loss === undefined ? "" : ` What may be lost: ${loss}`;
   const end = succeeded(
-    `${name} takes writes, and follows ${sourceOf(situation)} no longer. Leave that server closed; for a way back let it follow now (docs/migration.md).${lost}`,
+    `Promoted ${name}: it now accepts writes and no longer replicates from ${sourceOf(situation)}. Keep that server read-only. To be able to fail back, make it replicate from this cluster now (docs/migration.md).${lost}`,
   );
   return { steps: step("Succeeded", loss), effect: "finish", end };
 }
@@ -104,21 +105,21 @@ async function carryOut(effect: Exclude<Effect, "finish">, acting: Acting): Prom
   });
   if (status.phase !== "follows") return waits("it to open");
   if (effect === "stop") return { steps: step("Skipped"), end: givenUp(situation) };
-  if (status.problem !== undefined) return waits(`it to follow again: ${status.problem}`);
+  if (status.problem !== undefined) return waits(`replication to resume: ${status.problem}`);
   if (outside?.open !== undefined) return waits(outside.open);
   return waits(
     missing > 0
-      ? `the rest to be executed: at least ${missing} transactions`
-      : `${sourceOf(situation)} to commit nothing for a moment`,
+      ? `at least ${formatCount(missing, "remaining transaction")} to be applied`
+      : `${sourceOf(situation)} to stop committing transactions`,
   );
 }
 
 function givenUp(situation: Situation): Decision["end"] {
   const { cancel, timeout } = situation.operation.spec;
-  const rest = `it follows as before. If ${sourceOf(situation)} was closed, open it again.`;
+  const rest = `This cluster is still a replica. If you made ${sourceOf(situation)} read-only, make it writable again.`;
   return cancel === true
-    ? cancelled(`Cancelled: ${rest}`)
-    : failed(`Not done within ${timeout}: ${rest}`, "TimedOut");
+    ? cancelled(`Cancelled. ${rest}`)
+    : failed(`Timed out after ${timeout}. ${rest}`, "TimedOut");
 }
 
 /**
@@ -127,7 +128,7 @@ function givenUp(situation: Situation): Decision["end"] {
  */
 const unsure = (situation: Situation, why: string): Decision["end"] =>
   failed(
-    `Ended while it waited for ${why}. Open ${sourceOf(situation)} again only when status.replicaOf.state is Following, and not within ${WANTED_MS / 1_000} s.`,
+    `The promotion was aborted while waiting for ${why}. Wait at least ${WANTED_MS / 1_000} s, and make ${sourceOf(situation)} writable again only if status.replicaOf.state is Following.`,
   );
 
 /** Compares GTID sets, because one reading of the channel's state can look healthy when it is not. */
@@ -137,15 +138,15 @@ async function check({ situation, order }: Acting): Promise<Decision<Effect>> {
   const { status, gtids: executed } = await order({ do: "await", gtids, forMs: CATCH_UP_MS });
   const problem = status.problem ?? before.problem;
   const all = [
-    ...(problem === undefined ? [] : [`It does not follow: ${problem}.`]),
+    ...(problem === undefined ? [] : [`Replication is not running: ${problem}.`]),
     ...describeUnread(outside),
     ...describeMissing(gtids, executed),
     ...obstacles,
   ];
   if (all.length > 0) return { steps: step("Skipped"), end: failed(all.join(" "), "Refused") };
-  const behind = `It has executed everything that ${sourceOf(situation)} had when the check began; verify compares all rows with that server.`;
-  const next = open === undefined ? [] : [`A promote would wait for ${open}.`];
-  const result = [`${situation.cluster.metadata.name} can take the writes.`, behind, ...next, ...notes];
+  const behind = `It has applied every transaction that ${sourceOf(situation)} had when the check began. To compare all rows with that server, run a verify operation.`;
+  const next = open === undefined ? [] : [`A promotion would wait for ${open}.`];
+  const result = [`${situation.cluster.metadata.name} can be promoted.`, behind, ...next, ...notes];
   return { steps: step("Skipped"), end: succeeded(result.join(" ")) };
 }
 
@@ -161,7 +162,7 @@ function describeMissing(source: string, executed: string): string[] {
   const text = formatGtidSet(missing);
   const shown = text.length > GTIDS_SHOWN_MAX ? `${text.slice(0, GTIDS_SHOWN_MAX)}…` : text;
   return [
-    `After ${CATCH_UP_MS / 1_000} s it still lacks at least ${countGtid(missing)} transactions of the source (${shown}). Keep the source open, and check again when the cluster has caught up.`,
+    `After ${CATCH_UP_MS / 1_000} s, this cluster is still missing at least ${formatCount(countGtid(missing), "transaction")} from the source (${shown}). Keep the source writable, and check again when the cluster has caught up.`,
   ];
 }
 
@@ -175,17 +176,21 @@ async function force({ situation, order }: Acting): Promise<Decision<Effect>> {
   const { status, outside, gtids } = await order({ do: "ask", check: false });
   if (status.phase !== "follows" || !members.leader) return waits("it to open", recordedLoss(situation));
   if (outside?.isWritable === true)
-    return refused(`${source} answers, and takes writes: nothing need be lost. Promote without force.`);
+    return refused(
+      `${source} is reachable and accepts writes. Use a planned promotion, which loses no data.`,
+    );
   const site = { ...status, missingGtids: [status.missingGtids, outside?.gtids].join(",") };
   const loss = lossOf({ ...members.leader, executed: gtids, site }, { answers: [] }, now);
   if (operation.spec.promote?.acceptDataLoss !== true) {
-    const how = `Nobody here can keep ${source} closed if it returns. Ask again with acceptDataLoss: true.`;
-    return refused(`${cluster.metadata.name} can take the writes. What may be lost: ${loss} ${how}`);
+    const how = `Porpoise cannot keep ${source} read-only if it comes back. To proceed, retry with acceptDataLoss: true.`;
+    return refused(`${cluster.metadata.name} can be promoted. What may be lost: ${loss} ${how}`);
   }
-  if (recordedLoss(situation) === undefined) return waits("the loss to be recorded", loss);
+  if (recordedLoss(situation) === undefined) return waits("the possible data loss to be recorded", loss);
   const taken = await order({ do: "take", epoch: status.epoch + 1 });
   return waits(
-    taken.missing === 0 ? "it to open" : `it to execute ${taken.missing} transactions that have arrived`,
+    taken.missing === 0
+      ? "it to open"
+      : `the primary to apply ${formatCount(taken.missing, "received transaction")}`,
     loss,
   );
 }

@@ -80,6 +80,14 @@ export const failed = (result: string, why: End["why"] = "Error"): End => ({ pha
 export const succeeded = (result: string): End => ({ phase: "Succeeded", result });
 export const cancelled = (result: string): End => ({ phase: "Cancelled", why: "Cancelled", result });
 
+export const CANCELLED_BEFORE_START = cancelled("Cancelled before the operation started.");
+
+export function buildTimeoutOutcome({ spec, status }: Operation, waitsFor: string | undefined): End {
+  const cause = waitsFor === undefined ? "" : ` while waiting for ${waitsFor}`;
+  const note = status?.phase === "Running" ? "" : " The operation never started.";
+  return failed(`Timed out after ${spec.timeout}${cause}.${note}`, "TimedOut");
+}
+
 /** Returns a value from `status.before`, which records the state before the operation. */
 export function beforeOf({ operation }: Situation, key: string): string | undefined {
   return operation.status?.before?.[key];
@@ -95,5 +103,5 @@ export function lacks(
   { members }: Pick<Situation, "members">,
 ): string | undefined {
   const why = members.lacks(instance);
-  return why && `${instance.name}: ${why}`;
+  return why && `${instance.name} to become ready (${why})`;
 }

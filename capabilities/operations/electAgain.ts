@@ -24,12 +24,12 @@ export const electAgain: Procedure<object, SetAuto> = {
     const { writer } = members;
     if (writer) {
       const to = operation.spec.failover?.to ?? writer.name;
-      const hint = `For ${to}: kubectl porpoise switchover ${cluster.metadata.name} --to=${to}`;
+      const hint = `To make ${to} the primary, run: kubectl porpoise switchover ${cluster.metadata.name} --to=${to}`;
       const loss =
         cluster.spec.topology === "async"
           ? "commits that it had not received are lost, because replication is asynchronous"
-          : "nothing was lost";
-      const result = `${writer.name} leads ${inTerm(writer)}; ${loss}.`;
+          : "no acknowledged commits were lost";
+      const result = `${writer.name} is the primary ${inTerm(writer)}; ${loss}.`;
       const end = succeeded(writer.name === to ? result : `${result} ${hint}`);
       return { steps: [{ name: ELECT, phase: "Succeeded" }], end, ...asBefore(situation) };
     }
@@ -43,7 +43,7 @@ export const electAgain: Procedure<object, SetAuto> = {
     if (decision.end) return decision;
     return {
       steps: decision.steps,
-      end: cancelled("Cancelled: there is no primary."),
+      end: cancelled("Cancelled. The cluster still has no primary."),
       ...asBefore(situation),
     };
   },
