@@ -1,4 +1,4 @@
-/** Type failover: whole runs of the controller. */
+/** Tests the failover operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import { PlayedOperations } from "../../testkit/controller/playedOperations";
 
@@ -14,7 +14,7 @@ beforeEach(async () => {
 const ask = (more: object = {}, act: object = {}): void =>
   w.ask("help", { type: "failover", failover: { to: "shop-1", ...more }, ...act });
 
-/** Only these answer, and nobody leads. */
+/** Leaves only these members responding, with no primary. */
 function remain(...names: readonly string[]): void {
   for (const [name, member] of w.agents.members)
     if (names.includes(name)) w.agents.members.set(name, { ...member, role: "replica", quorum: undefined });
@@ -34,14 +34,14 @@ function loseMajority(): void {
   };
 }
 
-/** The controller takes over the new cluster's id first. */
+/** Needs several reconciliations, because the controller first adopts the new cluster ID. */
 async function untilOver(): Promise<void> {
   for (let run = 0; run < 5 && w.status("help").phase === "Running"; run += 1) await w.run();
 }
 
 const done = (): string[] => w.agents.asked.filter((one) => one.startsWith("recover"));
 
-test("what may be lost is told first; without a word on it nothing is done", async () => {
+test("quorum recovery without acceptDataLoss reports the possible loss and changes nothing", async () => {
   loseMajority();
   ask();
   await w.run();
@@ -53,7 +53,7 @@ test("what may be lost is told first; without a word on it nothing is done", asy
   expect(done()).toEqual([]);
 });
 
-test("accepted: on record before it is done, then a new cluster of one", async () => {
+test("quorum recovery records the possible loss before it forms a single-member cluster", async () => {
   loseMajority();
   ask({ acceptDataLoss: true });
   await w.run();
@@ -69,7 +69,7 @@ test("accepted: on record before it is done, then a new cluster of one", async (
   expect(w.cluster().metadata.annotations?.["porpoise.dev/cluster-id"]).toBe("another");
 });
 
-test("more would be lost than was told: it is told again first", async () => {
+test("quorum recovery records the possible loss again if it has changed", async () => {
   loseMajority();
   ask({ acceptDataLoss: true });
   await w.run();
@@ -81,7 +81,7 @@ test("more would be lost than was told: it is told again first", async () => {
   expect(done()).toHaveLength(1);
 });
 
-test("a survivor that does not see the loss yet is asked again, for some minutes", async () => {
+test("a rejected quorum recovery is retried for three minutes and then fails", async () => {
   loseMajority();
   w.agents.recoverable = { refused: "shop-0 holds transactions that shop-1 lacks: recover there" };
   ask({ acceptDataLoss: true });
@@ -92,7 +92,7 @@ test("a survivor that does not see the loss yet is asked again, for some minutes
   expect(w.status("help").result).toBe("shop-1: shop-0 holds transactions that shop-1 lacks: recover there.");
 });
 
-test("the controller ended right after the step: it is not taken twice", async () => {
+test("quorum recovery is not repeated when the controller restarts right after it", async () => {
   loseMajority();
   ask({ acceptDataLoss: true });
   await w.run();
@@ -109,7 +109,7 @@ test("the controller ended right after the step: it is not taken twice", async (
   expect(w.status("help").phase).toBe("Succeeded");
 });
 
-test("a majority lives, and elects by itself once it may; then the field is as before", async () => {
+test("with quorum, failover enables failover.auto for the election and then restores it", async () => {
   remain("shop-1", "shop-2");
   ask();
   await w.run();

@@ -1,4 +1,4 @@
-/** Types fence and unfence: whole runs of the controller. */
+/** Tests the fence and unfence operations through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { instanceHost } from "../../api/kinds/names";
@@ -9,7 +9,7 @@ import { PlayedOperations } from "../../testkit/controller/playedOperations";
 
 let w: PlayedOperations;
 
-/** Agents of this release. */
+/** By default, simulates agents that support fencing. */
 function serve(names: readonly string[] = VOTERS, others: Partial<MemberStatus> = { fences: true }): void {
   w.serve(names);
   for (const [name, member] of w.agents.members) w.agents.members.set(name, { ...member, ...others });
@@ -27,14 +27,14 @@ const fenced = (): string[] => Object.keys(fencesOf(w.cluster()));
 const told = (instance: string) =>
   w.agents.intents.get(instanceHost("shop", instance, "retail"))?.at(-1)?.fenced;
 
-/** The agent's part. */
+/** Simulates the agent stopping mysqld. */
 function goOff(name: string): void {
   const [fence] = told(name) ?? [];
   const off = { ready: false, mysqld: "down", role: "unknown", phase: "is fenced", fenced: fence } as const;
   w.agents.members.set(name, { ...w.agents.members.get(name)!, ...off });
 }
 
-test("off, on record with who asked; then on again", async () => {
+test("fence stops mysqld and records the requester, and unfence starts it again", async () => {
   ask("off", "fence", ["shop-2"]);
   await w.run();
   expect(fencesOf(w.cluster())["shop-2"]).toMatchObject({ by: "MySQLOperation off" });
@@ -57,7 +57,7 @@ test("off, on record with who asked; then on again", async () => {
   expect(w.status("on").result).toBe("shop-2 serves again.");
 });
 
-test("while one goes off, nobody else is taken away", async () => {
+test("no pod is restarted while an instance is being fenced", async () => {
   w.change({ config: { innodb_page_cleaners: 2 } });
   ask("off", "fence", ["shop-2"]);
   serve();
@@ -76,7 +76,7 @@ test.each([
     result: /is the primary: switch over/,
   },
   { name: "an agent that does not know the word", instance: "shop-1", others: {}, result: /older release/ },
-])("never $name, forced or not", async ({ instance, others, result }) => {
+])("does not fence $name, even with force", async ({ instance, others, result }) => {
   serve(VOTERS, { fences: undefined, ...others });
   ask("off", "fence", [instance], { force: true });
   await w.run();
@@ -85,7 +85,7 @@ test.each([
   expect(fenced()).toEqual([]);
 });
 
-test("not below a majority, unless that is forced", async () => {
+test("does not fence an instance that is needed for quorum, unless forced", async () => {
   ask("off", "fence", ["shop-1", "shop-2"]);
   await w.run();
   await w.run();
@@ -104,7 +104,7 @@ test("not below a majority, unless that is forced", async () => {
   expect(fenced()).toEqual(["shop-1", "shop-2"]);
 });
 
-test("it became primary before it heard of it: it stays on, and the word is taken back", async () => {
+test("withdraws the fence if the instance becomes the primary first", async () => {
   ask("off", "fence", ["shop-2"]);
   await w.run();
   w.lead("shop-2", 2);
@@ -113,7 +113,7 @@ test("it became primary before it heard of it: it stays on, and the word is take
   expect(fenced()).toEqual([]);
 });
 
-test("its time is over before the agent has done it: taken back", async () => {
+test("withdraws the fence if the operation times out before mysqld stops", async () => {
   ask("off", "fence", ["shop-2"], { timeout: "5m" });
   await w.run();
   w.nowMs += 300_000;
@@ -122,7 +122,7 @@ test("its time is over before the agent has done it: taken back", async () => {
   expect(fenced()).toEqual([]);
 });
 
-test("an instance that is gone leaves no fence to whoever has its name next", async () => {
+test("removes the fence of a deleted instance, so that a new instance does not inherit it", async () => {
   const { metadata, ...rest } = w.cluster();
   const fence = JSON.stringify({ "shop-7": { by: "ada", since: "2026-11-21T12:00:00Z" } });
   const annotations = { ...metadata.annotations, [ANNOTATION.fenced]: fence };

@@ -1,7 +1,7 @@
 /**
- * Types fence and unfence: mysqld off, pod up. Who is fenced stands in an annotation of the cluster
- * (api/kinds/fences.ts) and goes to the agents with the intent. One instance after the other, each only while
- * the others can go on without it, and never the primary.
+ * The fence and unfence operations. Fencing stops mysqld and leaves the pod running. The fenced instances are
+ * listed in a cluster annotation (api/kinds/fences.ts), which reaches the agents in the intent. Instances are
+ * fenced one at a time, and only while the others keep quorum. The primary is never fenced.
  */
 import { fencesOf, formatFences, type Fences } from "../../api/kinds/fences";
 import { ANNOTATION } from "../../api/kinds/labels";
@@ -47,7 +47,7 @@ export const fence: Procedure<object, WriteFences> = {
 export const unfence: Procedure<object, WriteFences> = {
   begin: (situation) => ({ steps: pending(targets(situation).map(backOf)), before: {} }),
   next: nextUnfence,
-  isWhole: () => true, // Whoever is let go comes back by himself.
+  isWhole: () => true, // An unfenced instance starts automatically.
   cancel(situation) {
     const decision = nextUnfence(situation);
     if (decision.end) return decision;
@@ -66,7 +66,7 @@ const targets = ({ operation }: Situation): readonly string[] =>
 const find = ({ members }: Situation, name: string): ObservedInstance | undefined =>
   members.all.find((one) => one.name === name);
 
-/** It was off once: whatever it is now, this operation has done its part. */
+/** An instance counts as done once it has been seen fenced, whatever its current state. */
 const isDone = (situation: Situation, name: string): boolean =>
   recorded(situation, stepOf(name))?.phase === "Succeeded" ||
   (fencesOf(situation.cluster)[name] !== undefined && find(situation, name)?.member?.fenced !== undefined);
@@ -104,7 +104,7 @@ function fenceBy({ operation, now }: Situation): Fences[string] {
   return { by: annotations?.[ANNOTATION.requestedBy] ?? `MySQLOperation ${name}`, since: rfc3339(now) };
 }
 
-/** What no patience mends. */
+/** Finds a problem that waiting would not resolve. */
 function refusal(situation: Situation, name: string): End | undefined {
   const instance = find(situation, name);
   const cluster = situation.cluster.metadata.name;
@@ -126,7 +126,7 @@ function obstacle({ operation, members, busy, settling }: Situation, name: strin
   return instance && members.mayLose(instance) ? undefined : `a majority of the voters without ${name}`;
 }
 
-/** One that was asked for and has not come about. */
+/** Withdraws fences that were requested but have not taken effect. */
 function takenBack(situation: Situation): Pick<Decision<WriteFences>, "effect"> {
   const now = fencesOf(situation.cluster);
   const open = targets(situation).filter((name) => now[name] !== undefined && !isDone(situation, name));
@@ -161,13 +161,13 @@ function nextUnfence(situation: Situation): Decision<WriteFences> {
   return { steps, end: succeeded(sentences.join(" ")) };
 }
 
-/** One that has left the cluster lacks nothing. */
+/** The operation does not wait for an instance that has left the cluster. */
 function lacksOf(situation: Situation, name: string): string | undefined {
   const instance = find(situation, name);
   return instance && lacks(instance, situation);
 }
 
-/** Whoever writes the cluster at this moment goes first, and this run comes again. */
+/** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */
 async function writeFences(
   { kube, cluster }: Context,
   _: Situation,

@@ -1,4 +1,4 @@
-/** type rebuild with `from: backup`: the volume is filled by a Job before the instance has a pod again. */
+/** Tests a rebuild with `from: backup`, in which a Job restores the volume before the pod starts. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLBackup } from "../../api/kinds/mysqlbackup";
 import { GOOD_RESULT, STORES } from "../../testkit/controller/playedBackups";
@@ -33,7 +33,7 @@ function backup(name: string, status: object): MySQLBackup {
 const set = () => w.kube.find<StatefulSet>("StatefulSet retail/shop-2")!;
 const jobName = () => w.jobs()[0]?.metadata.name ?? "none";
 
-/** Kubernetes takes the pod away, and with it the old volume. */
+/** Starts the rebuild and simulates Kubernetes deleting the pod and its old volume. */
 async function emptied(): Promise<void> {
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
   await w.run();
@@ -43,7 +43,7 @@ async function emptied(): Promise<void> {
   await w.run();
 }
 
-/** Kubernetes has made what is missing, and the leader has voted the new member in. */
+/** Simulates Kubernetes creating the missing objects and the primary adding the new member as a voter. */
 function joined(): void {
   w.kubernetes();
   const { metadata } = w.kube.find(CLAIM) ?? { metadata: { name: "data-shop-2-0", namespace: "retail" } };
@@ -58,7 +58,7 @@ function joined(): void {
     });
 }
 
-test("the pod stays away until a Job has filled the new volume; the member gets the rest from the primary", async () => {
+test("a rebuild from a backup starts the pod only after a Job has restored the new volume", async () => {
   await emptied();
   expect(w.kube.find(CLAIM)?.metadata.annotations).toEqual({ "porpoise.dev/restored": "begun" });
   const [job] = w.jobs();
@@ -84,7 +84,7 @@ test("the pod stays away until a Job has filled the new volume; the member gets 
   });
 });
 
-test("what cannot be restored is copied from the others: half a volume goes, and it is told", async () => {
+test("a failed restore deletes the partial volume, emits an event and falls back to cloning", async () => {
   await emptied();
   w.startJobs();
   w.end(jobName(), { error: "data.0000.tar.zst is broken." }, 1);
@@ -100,7 +100,7 @@ test("what cannot be restored is copied from the others: half a volume goes, and
   expect(w.status("act").result).toBe("Rebuilt shop-2 from the other members' data.");
 });
 
-test("a Job that cannot begin is waited for a quarter of an hour", async () => {
+test("falls back to cloning when the restore Job has not started after 15 minutes", async () => {
   await emptied();
   const [job] = w.jobs();
   const creationTimestamp = new Date(w.nowMs).toISOString();
@@ -114,7 +114,7 @@ test("a Job that cannot begin is waited for a quarter of an hour", async () => {
   expect(w.events("CloneFailed")[0]).toMatch("It has not begun in time: it waited for its pod to start");
 });
 
-test("whatever becomes of the act, a volume that is empty is filled, and the pod comes", async () => {
+test("finishes the restore and starts the pod even if the operation is deleted", async () => {
   await emptied();
   w.kube.objects.delete("MySQLOperation retail/act");
   w.startAnew();
@@ -126,7 +126,7 @@ test("whatever becomes of the act, a volume that is empty is filled, and the pod
   expect(set().spec?.replicas).toBe(1);
 });
 
-test("without a backup that reaches nothing is taken away", async () => {
+test("keeps the volume when no backup is recent enough", async () => {
   const primary = w.agents.members.get("shop-0")!;
   w.agents.members.set("shop-0", { ...primary, purged: `${UUID}:1-2001` });
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } });
@@ -139,7 +139,7 @@ test("without a backup that reaches nothing is taken away", async () => {
   expect(w.kube.find(CLAIM)?.metadata.uid).toBe("old");
 });
 
-describe("which backup", () => {
+describe("chooseRebuildBackup", () => {
   const choose = (all: MySQLBackup[], purged?: string) =>
     chooseBackup(all, { cluster: "shop", clusterId, ...(purged !== undefined && { purged }) });
 

@@ -1,8 +1,9 @@
 /**
- * An instance that is rebuilt from a backup: its former volume was deleted, and its StatefulSet names the
- * backup and has no pod. Here a Job fills the next volume; then the pod comes, and its agent joins with the
- * data that it finds, as a new member. What cannot be restored is copied from the others instead: an instance
- * never stays away for good. It goes on by what is there, whatever becomes of the act that asked for it.
+ * Restores the volume of an instance that is being rebuilt from a backup. The old volume has been deleted,
+ * and the StatefulSet is scaled to zero and annotated with the backup's name. A Job restores the new volume.
+ * The pod then starts and joins as a new member. If the restore fails, the instance clones another one
+ * instead, so it always comes back. Progress depends only on observed state, not on the operation that
+ * requested the rebuild.
  */
 import type { V1Affinity } from "@kubernetes/client-node";
 import type { RestoreConfig } from "../../api/wire/backups";
@@ -23,13 +24,13 @@ import type { Reconciler } from "../run/reconciler";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 
-/** Its pod says at once that it has ended; how far it is, is told this often. */
+/** Only progress is polled. The Job's completion triggers a reconciliation immediately. */
 const PROGRESS_MS = 10_000;
 
-/** A copy from another instance is better than to wait for a node or an image for longer. */
+/** Cloning another instance is preferable to waiting longer for a node or an image. */
 const BEGIN_MS = 900_000;
 
-/** Comes after instances, and before the acts that wait for it. */
+/** Runs after the instances reconciler and before the operations that wait for the restore. */
 export const volumeRefillReconciler: Reconciler = {
   name: "filling",
   rights: [...JOBS, FILLED_VOLUMES],
@@ -50,13 +51,13 @@ export async function reconcileFilling(context: Context): Promise<Partial<Observ
   return { filling: Object.fromEntries(ways) };
 }
 
-/** One look. @returns how far it is, as a sentence */
+/** Advances the restore, and returns its progress as a sentence. */
 async function fill(context: Context, instance: Filled): Promise<string> {
   const { name, fillsFrom } = instance;
   const claim = await context.kube.get<KubeObject>(volumeRef(context, name));
   if (claim?.metadata.deletionTimestamp !== undefined) return "Waits for its former volume to go.";
   const volume = volumeOf(claim);
-  // Nothing is restored over what somebody else has made.
+  // A volume that Porpoise did not create is never overwritten.
   if (volume === "filled" || volume === "foreign") return start(context, name);
   const source = await findSource(
     context.kube,
@@ -93,7 +94,7 @@ const setRef = ({ namespace }: Context, name: string): Ref => ({
 
 async function targetOf(context: Context, { name, group, fillsFrom }: Filled): Promise<Target> {
   const set = await context.kube.get<StatefulSet>(setRef(context, name));
-  // The volume may be tied to the node: not to one where another instance keeps this one's pod away.
+  // The volume may be bound to the Job's node, so the Job must obey the instance's anti-affinity rules.
   const affinity: V1Affinity | undefined = set?.spec?.template.spec?.affinity;
   return {
     instance: name,
@@ -104,7 +105,7 @@ async function targetOf(context: Context, { name, group, fillsFrom }: Filled): P
   };
 }
 
-/** Its pod comes: the next run gives its StatefulSet one again. */
+/** Removes the annotation, so that the next reconciliation scales the StatefulSet up again. */
 async function start(context: Context, name: string): Promise<string> {
   const ref = setRef(context, name);
   await context.kube.patch(ref, { metadata: { annotations: { [ANNOTATION.fillFrom]: null } } });
@@ -112,7 +113,10 @@ async function start(context: Context, name: string): Promise<string> {
   return "Its pod is about to start.";
 }
 
-/** What is half filled goes, and Kubernetes makes the volume anew: an empty member copies from the others. */
+/**
+ * Deletes the partly restored volume. Kubernetes creates an empty one, and the member clones another
+ * instance.
+ */
 async function giveUp(context: Context, target: Target, why: string): Promise<string> {
   const { kube, log, cluster, now } = context;
   const { instance, version } = target;

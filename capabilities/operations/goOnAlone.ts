@@ -1,7 +1,7 @@
 /**
- * A failover after the loss of a majority: one survivor becomes a cluster of its own, as by `POST
- * /v1/recover` (recover.md). First it says what may be lost, which is on record before anything else is
- * done. Only with `acceptDataLoss: true` does the second step follow, and only for the loss that was told.
+ * Failover after quorum loss: one surviving member forms a new cluster through `POST /v1/recover`
+ * (recover.md). The first step records the possible data loss. The recovery follows only with
+ * `acceptDataLoss: true`, and only for the loss that was recorded.
  */
 import type { RecoverPlan } from "../../api/wire/recovery";
 import { errorText } from "../../api/kinds/errorText";
@@ -22,14 +22,14 @@ import type { StepNow } from "./record";
 const ASK = "ask what may be lost";
 const ALONE = "go on alone";
 const OPEN = "open";
-/** Of what was there before. */
+/** A key in `status.before`. */
 const CLUSTER_ID = "clusterId";
 
-/** A survivor sees the loss after seconds, and may have to start its mysqld to know what it holds. */
+/** A survivor needs some seconds to detect quorum loss, and may have to start mysqld to read its GTID set. */
 const REFUSING_MAX_MS = 180_000;
 
 interface Recover {
-  /** What is on record of the loss; absent = nothing yet. */
+  /** The recorded description of the possible data loss, if there is one yet. */
   readonly told?: string;
 }
 
@@ -63,7 +63,7 @@ const nameOf = ({ operation }: Situation): string => operation.spec.failover?.to
 const survivor = (situation: Situation) =>
   situation.members.answers.find(({ name }) => name === nameOf(situation));
 
-/** It has the id of another cluster than when this began. */
+/** The survivor has recovered once its cluster ID differs from the recorded one. */
 function isAlone(situation: Situation): boolean {
   const now = survivor(situation)?.clusterId;
   return now !== undefined && now !== beforeOf(situation, CLUSTER_ID);
@@ -102,7 +102,7 @@ async function recover(
   if ("refused" in plan) return refused(situation, plan.refused);
   const { mayBeLost, token } = plan;
   if (situation.operation.spec.failover?.acceptDataLoss !== true) return askedOnly(situation, mayBeLost);
-  // What is given up is what was told a moment ago, and not more.
+  // The recovery must not discard more than the recorded loss.
   if (told === undefined || !mayBeLost.startsWith(told))
     return { steps: steps(["Succeeded", "Pending", "Pending"], mayBeLost), waitsFor: "the next look" };
   const done = await execute(context, situation, token);
@@ -136,7 +136,7 @@ async function planOf(
   return context.agents.planRecovery(...where).catch((error: unknown) => ({ refused: errorText(error) }));
 }
 
-/** @returns why it was not done; undefined = it was */
+/** Returns the reason for a failure, or undefined on success. */
 async function execute(context: Context, situation: Situation, token: string): Promise<string | undefined> {
   const where = placeOf(context, situation);
   if (!where) return "it has no address";

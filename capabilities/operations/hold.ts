@@ -1,17 +1,18 @@
 /**
- * Operations whose cluster nothing is done with: it is paused, refused, being deleted, or not there (yet).
+ * Handles the operations of a cluster that is not being reconciled because it is paused, invalid, being
+ * deleted or missing.
  */
 import { writeRecord } from "../records/store";
 import { cancelled, failed, type Procedures } from "./decision";
 import { close, keepQueued, openOperations, type OperationStore } from "./store";
 import { isTimedOut, withSteps, type Operation, type RecordStatus } from "./record";
 
-/** The open ones of the cluster, and whether one may end where it stands. */
+/** A cluster's unfinished operations, with the procedures that decide whether each may end immediately. */
 export interface HeldOperations extends OperationStore {
   readonly procedures: Procedures;
 }
 
-/** @param why what is to end first, as the end of a sentence: "shop to be unpaused" */
+/** `blocker` follows "Waiting for", as in "shop to be unpaused". Returns the number of operations found. */
 export async function holdOperations(store: HeldOperations, why: string): Promise<number> {
   const open = await openOperations(store);
   for (const operation of open) await holdOne(store, operation, why);
@@ -32,8 +33,9 @@ async function holdOne(store: HeldOperations, operation: Operation, why: string)
 }
 
 /**
- * To be cancelled and a time limit hold while a cluster is paused, too: nothing is to happen hours later,
- * when the pause ends. But what is half done is brought to an end first, and that needs the cluster.
+ * Cancellation and timeouts also apply while a cluster is paused, so that an operation does not resume
+ * unexpectedly hours later. A partly completed step has to be finished first, which requires reconciling the
+ * cluster.
  */
 async function holdRunning(
   store: HeldOperations,
@@ -56,14 +58,14 @@ async function holdRunning(
   }
 }
 
-/** The cluster goes: nothing of this will come about. */
+/** Called when the cluster is being deleted. */
 export async function failOperations(store: OperationStore, result: string): Promise<number> {
   for (const operation of await openOperations(store))
     await close(store, operation, failed(result, "ClusterMissing"));
   return 0;
 }
 
-/** The cluster does not exist: what has begun is over, the rest waits for it. */
+/** The cluster does not exist. Running operations fail, and the others wait for it to be created. */
 export async function holdOrphans(store: HeldOperations, waitsFor: string): Promise<number> {
   const name = store.cluster.split("/")[1] ?? "";
   const open = await openOperations(store);

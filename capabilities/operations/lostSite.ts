@@ -1,4 +1,6 @@
-/** Whether the cluster that this one follows is lost, and what is lost with it. */
+/**
+ * Determines whether a replica cluster's source is really lost, and which data a forced promotion may lose.
+ */
 import { accessDenial, qualifiedName } from "../../api/kinds/access";
 import { membersOf } from "../../api/kinds/members";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -12,11 +14,11 @@ import type { Context } from "../run/context";
 import { agentOf, clusterRef, ownLeader, type Place } from "../run/otherCluster";
 
 export interface OtherNow {
-  /** Absent = it was deleted. */
+  /** Absent if the source was deleted or is in another Kubernetes cluster. */
   readonly cluster?: MySQLCluster;
-  /** Of its members that answer at this moment. */
+  /** The current status of the source's members that responded. */
   readonly answers: readonly MemberStatus[];
-  /** It is in another Kubernetes: what its primary says, if that answers. */
+  /** Set for a source in another Kubernetes cluster. Empty if its primary did not respond. */
   readonly far?: Partial<SiteAnswer>;
 }
 
@@ -28,7 +30,10 @@ export async function askFarSite(context: Context, leader: MemberStatus | undefi
   return { answers: [], far: far ?? {} };
 }
 
-/** Its status may be of before. Nobody is asked in a namespace that does not admit this one. */
+/**
+ * Queries the agents directly, because the source's status may be stale. No agent is contacted unless the
+ * source trusts this namespace.
+ */
 export async function askOther(context: Context, place: Place): Promise<OtherNow> {
   const cluster = await context.kube.get<MySQLCluster>(clusterRef(place));
   if (!cluster) return { answers: [] };
@@ -47,8 +52,8 @@ export async function askOther(context: Context, place: Place): Promise<OtherNow
 }
 
 /**
- * Why its writes are not taken by force, as sentences; undefined = they may be. `writer`: the id that is
- * followed. Pure.
+ * Returns why a forced promotion is rejected, as complete sentences, or undefined if it may proceed. `writer`
+ * is the ID of the cluster that this one replicates from. Pure.
  */
 export function whyNotLost(
   { cluster, answers, far }: OtherNow,
@@ -72,10 +77,12 @@ const whyFarNotLost = (far: OtherNow["far"]): string | undefined =>
     ? "The other cluster answers, and takes writes: nothing need be lost. Promote without force, or stop it first."
     : undefined;
 
-/** Of a set in a sentence. */
 const NAMED_MAX = 200;
 
-/** What this one lacks, and what the other's return will cost, as sentences. Pure. */
+/**
+ * Describes the transactions that this cluster is missing, and what happens to them if the source comes back.
+ * Pure.
+ */
 export function lossOf(own: MemberStatus, { cluster, answers, far }: OtherNow, now: Date): string {
   const { hasUntil, missingGtids } = own.site ?? {};
   const seconds = Math.max(0, Math.round((now.getTime() - Date.parse(hasUntil ?? "")) / 1_000));

@@ -1,4 +1,4 @@
-/** What keeps options of the spec from being in force on every instance. Pure. */
+/** Determines why options in the spec are not yet in effect on every instance. Pure. */
 import { bareOption, canonicalOption } from "../../api/mysql/options";
 import { isDynamic } from "../../api/plan/effectiveOptions";
 import type { ObservedInstance } from "../cluster/instance";
@@ -8,11 +8,11 @@ import { lacks, type Situation } from "./decision";
 
 export type Obstacle = { readonly at: "online" | "restart" } & (
   | { readonly waitsFor: string }
-  /** A sentence: whose mysqld, and why. */
+  /** A sentence that says which mysqld rejected the option, and why. */
   | { readonly refused: string }
 );
 
-/** @param names as the spec has them. @returns undefined when nothing does */
+/** `names` are spelled as in the spec. Returns undefined once all of these options are in effect. */
 export function obstacleOf(situation: Situation, names: readonly string[]): Obstacle | undefined {
   const options = names.map(canonicalOption);
   const bare = new Set(options.map(bareOption));
@@ -25,13 +25,13 @@ export function obstacleOf(situation: Situation, names: readonly string[]): Obst
   );
 }
 
-/** Whether the member speaks of the present spec. */
+/** Whether the member's status reflects the current spec. */
 function isUpToDate({ cluster }: Situation, { member }: ObservedInstance): boolean {
   const now = { epoch: epochOf(cluster), generation: cluster.metadata.generation ?? 0 };
   return member !== undefined && !isBehind(member, now) && member.options?.pending !== true;
 }
 
-/** What only a start tells, is said about the options that this pod was made with. */
+/** The rejection of a static option counts only if the pod was started with the desired value. */
 function refusal(
   situation: Situation,
   data: readonly ObservedInstance[],
@@ -54,7 +54,7 @@ function refusal(
   return undefined;
 }
 
-/** Who is away gets it with his next start: nobody waits for him. */
+/** An unavailable instance is not awaited, because it gets the options at its next start. */
 function notYetTold(situation: Situation, data: readonly ObservedInstance[]): Obstacle | undefined {
   const answering = data.filter(({ member }) => member !== undefined);
   const behind = answering.find((one) => !isUpToDate(situation, one));

@@ -1,4 +1,4 @@
-/** Types stop and start: whole runs of the controller. */
+/** Tests the stop and start operations through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import { PlayedOperations } from "../../testkit/controller/playedOperations";
 import { VOTERS } from "../../testkit/controller/playedCluster";
@@ -12,7 +12,6 @@ beforeEach(async () => {
 
 const stopped = () => w.cluster().spec.stopped;
 
-/** Every pod goes, no agent answers. */
 function goDown(): void {
   VOTERS.forEach((name) => w.kube.objects.delete(`Pod retail/${name}-0`));
   w.agents.members.clear();
@@ -28,7 +27,7 @@ async function stop(): Promise<void> {
   await w.run();
 }
 
-test("stop writes the field, follows it to the end; the cluster says Stopped", async () => {
+test("stop sets spec.stopped and succeeds when all pods are deleted", async () => {
   w.ask("stop", { type: "stop" });
   await w.run();
   expect(stopped()).toBe(true);
@@ -44,7 +43,7 @@ test("stop writes the field, follows it to the end; the cluster says Stopped", a
   });
 });
 
-test("what a stop waits for is the same in the operation and in the cluster, run by run", async () => {
+test("the stop operation and the cluster report the same wait in every reconciliation", async () => {
   w.ask("stop", { type: "stop" });
   await w.run();
   for (let run = 0; run < 4; run += 1) {
@@ -54,7 +53,7 @@ test("what a stop waits for is the same in the operation and in the cluster, run
   }
 });
 
-test("start brings it back and ends when all serve", async () => {
+test("start succeeds when all instances are ready", async () => {
   await stop();
   w.ask("start", { type: "start" });
   await w.run();
@@ -73,7 +72,7 @@ test("start brings it back and ends when all serve", async () => {
   });
 });
 
-test("a stop that takes too long is put back", async () => {
+test("a stop that times out is reverted", async () => {
   w.ask("stop", { type: "stop", timeout: "5m" });
   await w.run();
   w.nowMs += 300_000;
@@ -85,7 +84,7 @@ test("a stop that takes too long is put back", async () => {
   });
 });
 
-test("a start that takes too long is put back, unless that would stop what serves", async () => {
+test("a start that times out is reverted unless the cluster accepts writes", async () => {
   await stop();
   w.ask("start", { type: "start", timeout: "5m" });
   await w.run();
@@ -104,7 +103,7 @@ test("a start that takes too long is put back, unless that would stop what serve
   expect(w.status("again").phase).toBe("Failed");
 });
 
-test("cancelled while it stops: the field is as it was", async () => {
+test("cancelling a stop reverts spec.stopped", async () => {
   w.ask("stop", { type: "stop" });
   await w.run();
   w.cancel("stop");
@@ -116,7 +115,7 @@ test("cancelled while it stops: the field is as it was", async () => {
   });
 });
 
-test("somebody sets the field back: failed, and it is not fought over", async () => {
+test("stop fails and leaves spec.stopped alone when another client resets it", async () => {
   w.ask("stop", { type: "stop" });
   await w.run();
   await w.run();
@@ -126,7 +125,7 @@ test("somebody sets the field back: failed, and it is not fought over", async ()
   expect(w.status("stop").result).toBe("Somebody set spec.stopped to false meanwhile.");
 });
 
-test("a controller that starts anew after it wrote the field goes on", async () => {
+test("a stop resumes when the controller restarts after setting spec.stopped", async () => {
   w.ask("stop", { type: "stop" });
   await w.run();
   w.startAnew();
@@ -135,7 +134,7 @@ test("a controller that starts anew after it wrote the field goes on", async () 
   expect(w.steps("stop")[0]).toBe("set spec.stopped: true Succeeded");
 });
 
-test("an act that needs members ends when the cluster is stopped by its field", async () => {
+test("a running restart operation fails when spec.stopped is set", async () => {
   w.ask("act", { type: "restart" });
   await w.run();
   w.change({ stopped: true });

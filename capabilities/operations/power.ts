@@ -1,6 +1,6 @@
 /**
- * Types stop and start: the operation writes spec.stopped, follows it to the end, and puts it back when it
- * fails (architecture.md, The API), unless that would stop what serves.
+ * The stop and start operations set spec.stopped and wait for it to take effect. On failure they revert the
+ * field (architecture.md, The API), unless that would stop a cluster that is accepting writes.
  */
 import { isStopped } from "../cluster/cluster";
 import { inTerm } from "../cluster/members/leadership";
@@ -28,7 +28,7 @@ interface WriteStopped {
 const FOLLOW = { stop: "pods go", start: "instances serve" } as const;
 const writes = (stopped: boolean): string => `set spec.stopped: ${stopped}`;
 
-/** `stopped`: what the operation writes. */
+/** `stopped` is the value that the operation writes. */
 function power(stopped: boolean): Procedure<object, WriteStopped> {
   const WRITE = writes(stopped);
   const THEN = stopped ? FOLLOW.stop : FOLLOW.start;
@@ -53,7 +53,9 @@ function power(stopped: boolean): Procedure<object, WriteStopped> {
     return { steps: steps("Succeeded", "Succeeded"), end: succeeded(result) };
   }
 
-  /** What puts the field back; undefined where it is as it was, or where that would stop what serves. */
+  /**
+   * Returns undefined if the field is unchanged, or if reverting it would stop a cluster that accepts writes.
+   */
   function putBack(situation: Situation): WriteStopped | undefined {
     const was = beforeOf(situation, "stopped") === "true";
     const isServing = was && situation.members.writer !== undefined;
@@ -82,7 +84,7 @@ function power(stopped: boolean): Procedure<object, WriteStopped> {
   };
 }
 
-/** Optimistic: whoever writes the spec at this moment goes first, this run comes again. */
+/** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */
 async function writeStopped({ kube, cluster }: Context, { stopped }: WriteStopped): Promise<undefined> {
   const { resourceVersion } = cluster.metadata;
   await kube.patch(refOf(cluster), { metadata: { resourceVersion }, spec: { stopped } });

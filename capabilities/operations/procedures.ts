@@ -1,4 +1,4 @@
-/** How each type of operation is carried out: a table of contents. */
+/** Maps each operation type to its implementation. */
 import type { SupportedType } from "../../api/kinds/mysqloperation";
 import type { Procedure } from "./decision";
 import { failover } from "./failover";

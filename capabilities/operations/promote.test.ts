@@ -1,4 +1,4 @@
-/** type promote: whole runs of the controller of the cluster that is to take the writes. */
+/** Tests a planned promotion through full reconciliations of the promoted cluster. */
 import { beforeEach, expect, test } from "vitest";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -25,7 +25,7 @@ beforeEach(async () => {
   await w.run();
 });
 
-test("nothing is changed until it follows", async () => {
+test("a promotion changes nothing until the cluster is replicating", async () => {
   w.ask("act", { type: "promote" });
   await w.run();
   expect(w.status("act").phase).toBe("Queued");
@@ -33,7 +33,7 @@ test("nothing is changed until it follows", async () => {
   expect(east().spec.replicaOf).toBeUndefined();
 });
 
-test("nor while it still takes writes, whatever its status said a moment ago", async () => {
+test("a promotion changes nothing while the cluster accepts writes, even if a stale status says Following", async () => {
   site(FOLLOWS);
   await w.run();
   expect(w.cluster().status?.replicaOf?.state).toBe("Following");
@@ -44,7 +44,7 @@ test("nor while it still takes writes, whatever its status said a moment ago", a
   expect(east().spec.replicaOf).toBeUndefined();
 });
 
-test("one whose replicaOf is gone waits for the writes, and is looked at again soon", async () => {
+test("a replica cluster whose replicaOf is removed reports Waiting and is requeued promptly", async () => {
   site(FOLLOWS);
   await w.run();
   const { replicaOf: _, ...spec } = w.cluster().spec;
@@ -57,7 +57,7 @@ test("one whose replicaOf is gone waits for the writes, and is looked at again s
   expect(w.cluster().status?.replicaOf ?? null).toBeNull();
 });
 
-test("one that fails over before the writes have come still knows from where", async () => {
+test("a replica cluster remembers its source when it fails over during a promotion", async () => {
   site(FOLLOWS);
   await w.run();
   const { replicaOf: _, ...spec } = w.cluster().spec;
@@ -70,7 +70,7 @@ test("one that fails over before the writes have come still knows from where", a
   expect(w.cluster().status?.replicaOf).toMatchObject({ state: "Waiting", source: "east/shop" });
 });
 
-test("both specs change places; it says what the other's controller says, and ends when it takes writes", async () => {
+test("a promotion moves replicaOf, reports the source's progress and succeeds when the cluster accepts writes", async () => {
   site(FOLLOWS);
   await w.run();
   w.ask("act", { type: "promote" });

@@ -1,6 +1,7 @@
 /**
- * type promote: spec.replicaOf goes over to the other cluster, and with it the writes (capabilities/sites).
- * The operation follows that to the end, and puts both specs back when the other keeps the writes.
+ * The promote operation. A planned promotion moves spec.replicaOf to the source cluster, which triggers a
+ * switchover between the sites (capabilities/sites). The operation waits for the switchover, and reverts both
+ * specs if the source remains the writer.
  */
 import { qualifiedName, switchoverDenial } from "../../api/kinds/access";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -27,14 +28,14 @@ const OPEN = "take the writes";
 
 interface Move {
   readonly do: "move";
-  /** Who follows from now on. */
+  /** The cluster that becomes the replica. */
   readonly follower: "source" | "this";
 }
 
 interface Facts {
-  /** What the cluster that gives the writes away says of it, as sentences. */
+  /** The source's status message about the switchover. */
   readonly told?: string;
-  /** Why the source's spec must not be changed, as the end of a sentence that begins "It waits for". */
+  /** What the operation has to wait for before it may change the source's spec. */
   readonly obstacle?: string;
 }
 
@@ -46,7 +47,10 @@ const steps = (move: StepNow["phase"], open: StepNow["phase"]): readonly StepNow
 const sourceOf = (situation: Situation): string =>
   beforeOf(situation, "source") ?? situation.cluster.status?.replicaOf?.source ?? "";
 
-/** Only its controller's run knows how much this one lacks at that moment. */
+/**
+ * Reads the source's status, because only the source's reconciliation measures how far this cluster is
+ * behind.
+ */
 async function read({ kube }: Context, situation: Situation): Promise<Facts> {
   const place = placeIn(sourceOf(situation));
   const source = place && (await kube.get<MySQLCluster>(clusterRef(place)));
@@ -86,7 +90,7 @@ const planned: Procedure<Facts, Move> = {
     if (replicaOf === undefined || source === undefined)
       return { waitsFor: "spec.replicaOf: it follows nobody" };
     const { state = "", message = state } = cluster.status?.replicaOf ?? {};
-    // The status may be of before: one that takes writes has to give them away first.
+    // The status may be stale. A cluster that still accepts writes has to become a replica first.
     const isFollower = members.leader?.site?.phase === "follows";
     if (state !== "Following" || !isFollower)
       return { waitsFor: `it to follow ${source}: ${message.replace(/\.$/, "")}` };
@@ -117,7 +121,7 @@ const planned: Procedure<Facts, Move> = {
   act: move,
 };
 
-/** Which of them it is, is on record from its beginning. */
+/** The kind of promotion is recorded when the operation starts, and never changes. */
 function onRecord(record: RecordStatus): Procedure {
   if (isCutOver(record)) return cutOver;
   if (isForced(record)) return takeByForce;
@@ -141,13 +145,13 @@ export const promote: Procedure = {
   act: async (context, situation, effect) => of(situation).act?.(context, situation, effect),
 };
 
-/** Where both specs are as they were, nobody gives anything away. */
+/** No switchover starts once both specs are restored. */
 function putBack(situation: Situation): Pick<Decision<Move>, "effect"> {
   const isBegun = recorded(situation, MOVE)?.phase !== "Pending";
   return isBegun ? { effect: { do: "move", follower: "this" } } : {};
 }
 
-/** Whoever is to follow says so first: until the other says it no longer, nothing happens. */
+/** Patches the future replica first. Nothing happens until the other cluster's replicaOf is removed. */
 async function move(
   { kube, cluster }: Context,
   situation: Situation & Facts,
