@@ -48,7 +48,7 @@ test("quorum recovery without acceptDataLoss reports the possible loss and chang
   await w.run();
   expect(w.status("help")).toMatchObject({
     phase: "Failed",
-    result: `shop-1 can go on alone. What may be lost: ${LOSS} Bring back one that is missing, or ask again with acceptDataLoss: true.`,
+    result: `Quorum can be recovered from shop-1. Possible data loss: ${LOSS} Bring a missing member back, or retry with acceptDataLoss: true.`,
   });
   expect(done()).toEqual([]);
 });
@@ -64,7 +64,7 @@ test("quorum recovery records the possible loss before it forms a single-member 
   await untilOver();
   expect(w.status("help")).toMatchObject({
     phase: "Succeeded",
-    result: `shop-1 leads as cluster another; the others copy its data. What may be lost: ${LOSS}`,
+    result: `Recovered from quorum loss: shop-1 is the primary, with the new cluster ID another. The other instances will clone its data. Possible data loss: ${LOSS}`,
   });
   expect(w.cluster().metadata.annotations?.["porpoise.dev/cluster-id"]).toBe("another");
 });
@@ -86,10 +86,14 @@ test("a rejected quorum recovery is retried for three minutes and then fails", a
   w.agents.recoverable = { refused: "shop-0 holds transactions that shop-1 lacks: recover there" };
   ask({ acceptDataLoss: true });
   await w.run();
-  expect(w.waits("help")).toMatch(/^Waits for shop-1: shop-0 holds transactions/);
+  expect(w.waits("help")).toMatch(
+    /^Waits for shop-1 to accept the quorum recovery: shop-0 holds transactions/,
+  );
   w.nowMs += 200_000;
   await w.run();
-  expect(w.status("help").result).toBe("shop-1: shop-0 holds transactions that shop-1 lacks: recover there.");
+  expect(w.status("help").result).toBe(
+    "Cannot recover quorum from shop-1: shop-0 holds transactions that shop-1 lacks: recover there.",
+  );
 });
 
 test("quorum recovery is not repeated when the controller restarts right after it", async () => {
@@ -119,7 +123,7 @@ test("with quorum, failover enables failover.auto for the election and then rest
   w.lead("shop-2", 2);
   await w.run();
   expect(w.status("help").result).toBe(
-    "shop-2 leads in term 2; nothing was lost. For shop-1: kubectl porpoise switchover shop --to=shop-1",
+    "shop-2 is the primary in term 2; no acknowledged commits were lost. To make shop-1 the primary, run: kubectl porpoise switchover shop --to=shop-1",
   );
   expect(w.cluster().spec.failover?.auto).toBe(false);
   expect(w.agents.asked).toEqual([]);

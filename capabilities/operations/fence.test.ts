@@ -43,7 +43,9 @@ test("fence stops mysqld and records the requester, and unfence starts it again"
   expect(w.waits("off")).toBe("Waits for shop-2 to stop its mysqld.");
   goOff("shop-2");
   await w.run();
-  expect(w.status("off").result).toBe("Fenced shop-2: mysqld is off. Back: kubectl porpoise unfence shop-2");
+  expect(w.status("off").result).toBe(
+    "Fenced shop-2: mysqld is stopped. To undo this, run: kubectl porpoise unfence shop-2",
+  );
   expect(w.condition("Replicating").message).toBe("Not serving: shop-2 is fenced.");
 
   ask("on", "unfence", ["shop-2"]);
@@ -51,10 +53,10 @@ test("fence stops mysqld and records the requester, and unfence starts it again"
   expect(fenced()).toEqual([]);
   await w.run();
   expect(told("shop-2")).toBeUndefined();
-  expect(w.waits("on")).toBe("Waits for shop-2: is fenced.");
+  expect(w.waits("on")).toBe("Waits for shop-2 to become ready (is fenced).");
   serve();
   await w.run();
-  expect(w.status("on").result).toBe("shop-2 serves again.");
+  expect(w.status("on").result).toBe("shop-2 is ready again.");
 });
 
 test("no pod is restarted while an instance is being fenced", async () => {
@@ -73,9 +75,9 @@ test.each([
     name: "the primary",
     instance: "shop-0",
     others: { fences: true },
-    result: /is the primary: switch over/,
+    result: /is the primary\. Switch over/,
   },
-  { name: "an agent that does not know the word", instance: "shop-1", others: {}, result: /older release/ },
+  { name: "an instance with an older agent", instance: "shop-1", others: {}, result: /older release/ },
 ])("does not fence $name, even with force", async ({ instance, others, result }) => {
   serve(VOTERS, { fences: undefined, ...others });
   ask("off", "fence", [instance], { force: true });
@@ -98,7 +100,9 @@ test("does not fence an instance that is needed for quorum, unless forced", asyn
   expect(fenced()).toEqual(["shop-1"]);
   w.cancel("off");
   await w.run();
-  expect(w.status("off").result).toBe("Cancelled: 1 of 2 are fenced, and stay so.");
+  expect(w.status("off").result).toBe(
+    "Cancelled after fencing 1 of 2 instances. Fenced instances stay fenced.",
+  );
   ask("force", "fence", ["shop-2"], { force: true });
   await w.run();
   expect(fenced()).toEqual(["shop-1", "shop-2"]);
@@ -109,7 +113,9 @@ test("withdraws the fence if the instance becomes the primary first", async () =
   await w.run();
   w.lead("shop-2", 2);
   await w.run();
-  expect(w.status("off").result).toBe("shop-2 is the primary: switch over first.");
+  expect(w.status("off").result).toBe(
+    "shop-2 cannot be fenced because it is the primary. Switch over first.",
+  );
   expect(fenced()).toEqual([]);
 });
 

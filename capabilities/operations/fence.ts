@@ -37,7 +37,9 @@ export const fence: Procedure<object, WriteFences> = {
     const decision = nextFence(situation);
     if (decision.end) return decision;
     const done = decision.steps.filter(({ phase }) => phase === "Succeeded").length;
-    const end = cancelled(`Cancelled: ${done} of ${decision.steps.length} are fenced, and stay so.`);
+    const end = cancelled(
+      `Cancelled after fencing ${done} of ${formatCount(decision.steps.length, "instance")}. Fenced instances stay fenced.`,
+    );
     return { steps: decision.steps, end, ...takenBack(situation) };
   },
   giveUp: takenBack,
@@ -52,7 +54,7 @@ export const unfence: Procedure<object, WriteFences> = {
     const decision = nextUnfence(situation);
     if (decision.end) return decision;
     const fences = Object.keys(fencesOf(situation.cluster)).join(", ");
-    return { steps: decision.steps, end: cancelled(`Cancelled. Fenced: ${fences || "nobody"}.`) };
+    return { steps: decision.steps, end: cancelled(`Cancelled. Fenced instances: ${fences || "none"}.`) };
   },
   act: writeFences,
 };
@@ -81,7 +83,10 @@ function nextFence(situation: Situation): Decision<WriteFences> {
     });
   if (current === undefined) {
     const back = `kubectl porpoise unfence ${names.join(" ")}`;
-    return { steps: steps(), end: succeeded(`Fenced ${names.join(", ")}: mysqld is off. Back: ${back}`) };
+    return {
+      steps: steps(),
+      end: succeeded(`Fenced ${names.join(", ")}: mysqld is stopped. To undo this, run: ${back}`),
+    };
   }
   const refused = refusal(situation, current);
   if (refused) return { steps: steps(current), end: refused, ...takenBack(situation) };
@@ -109,12 +114,16 @@ function refusal(situation: Situation, name: string): End | undefined {
   const instance = find(situation, name);
   const cluster = situation.cluster.metadata.name;
   if (!instance) return failed(`${name} is not an instance of ${cluster}.`, "Refused");
-  if (instance.kind === "witness") return failed(`${name} is a witness: it has no mysqld.`, "Refused");
+  if (instance.kind === "witness")
+    return failed(`${name} cannot be fenced because it is a witness and runs no mysqld.`, "Refused");
   if (situation.members.leader?.name === name)
-    return failed(`${name} is the primary: switch over first.`, "Refused");
+    return failed(`${name} cannot be fenced because it is the primary. Switch over first.`, "Refused");
   if (instance.member === undefined || instance.member.fences) return undefined;
-  const remedy = "Set spec.update.agent: now, and ask again when it is renewed.";
-  return failed(`The agent of ${name} is of an older release, which cannot do this. ${remedy}`, "Refused");
+  const remedy = "Set spec.update.agent: now, and retry when the agent has been updated.";
+  return failed(
+    `The agent on ${name} is from an older release that does not support fencing. ${remedy}`,
+    "Refused",
+  );
 }
 
 function obstacle({ operation, members, busy, settling }: Situation, name: string): string | undefined {
@@ -154,7 +163,7 @@ function nextUnfence(situation: Situation): Decision<WriteFences> {
   const gone = names.filter((name) => !serving.includes(name));
   const sentences = [
     ...(serving.length > 0
-      ? [`${serving.join(", ")} ${serving.length === 1 ? "serves" : "serve"} again.`]
+      ? [`${serving.join(", ")} ${serving.length === 1 ? "is" : "are"} ready again.`]
       : []),
     ...(gone.length > 0 ? [`No longer in the cluster: ${gone.join(", ")}.`] : []),
   ];

@@ -70,7 +70,7 @@ test("a rebuild from a backup starts the pod only after a Job has restored the n
   await w.run();
   expect(set().spec?.replicas).toBe(0);
   expect(w.steps("act")).toEqual(["empty shop-2 Succeeded", "restore shop-2 Running"]);
-  expect(w.waits("act")).toMatch(/^Waits for Restores s3:.*nightly/);
+  expect(w.waits("act")).toMatch(/^Waits for the volume of shop-2: Restoring s3:.*nightly/);
   w.end(jobName(), GOOD_RESULT);
   await w.run();
   await w.run();
@@ -80,7 +80,7 @@ test("a rebuild from a backup starts the pod only after a Job has restored the n
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Succeeded",
-    result: "Rebuilt shop-2 from nightly and what came since.",
+    result: "Rebuilt shop-2 from backup nightly and the primary's binary logs.",
   });
 });
 
@@ -91,7 +91,7 @@ test("a failed restore deletes the partial volume, emits an event and falls back
   await w.run();
   expect(w.kube.find(CLAIM)).toBeUndefined();
   expect(w.events("CloneFailed")).toEqual([
-    "shop-2 is not restored from nightly: data.0000.tar.zst is broken. It copies from another instance.",
+    "Failed to restore shop-2 from backup nightly: data.0000.tar.zst is broken. Cloning another instance instead.",
   ]);
   await w.run();
   expect(set().spec?.replicas).toBe(1);
@@ -134,7 +134,7 @@ test("keeps the volume when no backup is recent enough", async () => {
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
     result:
-      "nightly is the newest backup, and the primary's binary logs no longer reach back to it. Make one, or rebuild from: clone.",
+      "The newest backup, nightly, is too old: the primary has purged the binary logs that are needed to catch up from it. Take a new backup, or set rebuild.from: clone.",
   });
   expect(w.kube.find(CLAIM)?.metadata.uid).toBe("old");
 });
@@ -145,31 +145,44 @@ describe("chooseRebuildBackup", () => {
 
   test.each<[string, () => MySQLBackup[], string | undefined, object]>([
     [
-      "the newest good one",
+      "chooses the newest successful backup",
       () => [backup("a", {}), backup("b", { endTime: "2026-11-22T02:30:00Z" })],
       `${UUID}:1-9`,
       { name: "b" },
     ],
     [
-      "not one that failed",
+      "skips a failed backup",
       () => [backup("a", {}), backup("b", { endTime: "2026-11-22T02:30:00Z", phase: "Failed" })],
       "",
       { name: "a" },
     ],
     [
-      "not one of a cluster that had its name before",
+      "skips a backup of an earlier cluster with the same name",
       () => [backup("a", { path: "7d3c/base/a" })],
       "",
-      { refused: "shop has no good backup in its namespace. Make one, or rebuild from: clone." },
+      {
+        refused:
+          "shop has no successful physical backup in its namespace. Take a new backup, or set rebuild.from: clone.",
+      },
     ],
-    ["one whose set nobody knows", () => [backup("a", { gtid: undefined })], `${UUID}:1-9`, { name: "a" }],
     [
-      "not one whose set is none",
+      "accepts a backup whose GTID set is not in its status",
+      () => [backup("a", { gtid: undefined })],
+      `${UUID}:1-9`,
+      { name: "a" },
+    ],
+    [
+      "skips a backup with a malformed GTID set",
       () => [backup("a", { gtid: "all" })],
       "",
-      { refused: expect.stringMatching(/^a is the newest backup, and/) as string },
+      { refused: expect.stringMatching(/^The newest backup, a, is too old/) as string },
     ],
-    ["an agent of a former release says nothing", () => [backup("a", {})], undefined, { name: "a" }],
+    [
+      "accepts a backup when an older agent does not report purged GTIDs",
+      () => [backup("a", {})],
+      undefined,
+      { name: "a" },
+    ],
   ])("%s", (_, all, purged, choice) => {
     expect(choose(all(), purged)).toEqual(choice);
   });

@@ -55,7 +55,7 @@ export async function reconcileFilling(context: Context): Promise<Partial<Observ
 async function fill(context: Context, instance: Filled): Promise<string> {
   const { name, fillsFrom } = instance;
   const claim = await context.kube.get<KubeObject>(volumeRef(context, name));
-  if (claim?.metadata.deletionTimestamp !== undefined) return "Waits for its former volume to go.";
+  if (claim?.metadata.deletionTimestamp !== undefined) return "The old volume is still being deleted.";
   const volume = volumeOf(claim);
   // A volume that Porpoise did not create is never overwritten.
   if (volume === "filled" || volume === "foreign") return start(context, name);
@@ -65,7 +65,8 @@ async function fill(context: Context, instance: Filled): Promise<string> {
     { cluster: context.cluster, asking: context.namespace },
   );
   const target = await targetOf(context, instance);
-  if ("waitsFor" in source) return giveUp(context, target, `it waits for ${source.waitsFor}.`);
+  if ("waitsFor" in source)
+    return giveUp(context, target, `The restore would have to wait for ${source.waitsFor}.`);
   if ("failure" in source) return giveUp(context, target, source.failure);
   const way = await fillVolume(context, target, fillingFrom(context, source));
   if (way.is === "under way") return way.message;
@@ -82,7 +83,7 @@ function fillingFrom(
     ...(encryption && { key: `${BACKUP_PATHS.key}/key` }),
     ...(snapshot && { snapshot: POD_PATHS.data }),
   };
-  const doing = `Restores ${locationOf(place.place, path)}`;
+  const doing = `Restoring ${locationOf(place.place, path)}`;
   const made = snapshot && { snapshot };
   return { command: "restore", config, place, secrets: keySecret(cluster), doing, mark: path, ...made };
 }
@@ -110,7 +111,7 @@ async function start(context: Context, name: string): Promise<string> {
   const ref = setRef(context, name);
   await context.kube.patch(ref, { metadata: { annotations: { [ANNOTATION.fillFrom]: null } } });
   context.applier.forget({ ...ref, metadata: { name, namespace: context.namespace } });
-  return "Its pod is about to start.";
+  return "The pod is about to start.";
 }
 
 /**
@@ -124,7 +125,7 @@ async function giveUp(context: Context, target: Target, why: string): Promise<st
   const ref = volumeRef(context, instance);
   const claim = await kube.get<KubeObject>(ref);
   if (claim) await kube.delete(ref, claim.metadata.uid);
-  const message = `${instance} is not restored from ${version}: ${why} It copies from another instance.`;
+  const message = `Failed to restore ${instance} from backup ${version}: ${why} Cloning another instance instead.`;
   await recordEvents({ kube, ...(log && { log }) }, cluster, [{ reason: "CloneFailed", message }], now);
   return start(context, instance);
 }

@@ -46,7 +46,7 @@ function steps([ask, alone, open]: readonly [Phase, Phase, Phase], loss?: string
 export const goOnAlone: Procedure<object, Recover> = {
   begin(situation) {
     const clusterId = survivor(situation)?.clusterId;
-    if (clusterId === undefined) return { waitsFor: `${nameOf(situation)} to answer` };
+    if (clusterId === undefined) return { waitsFor: `${nameOf(situation)} to respond` };
     return { steps: steps(["Pending", "Pending", "Pending"]), before: { [CLUSTER_ID]: clusterId } };
   },
   next,
@@ -54,7 +54,7 @@ export const goOnAlone: Procedure<object, Recover> = {
   cancel(situation) {
     const decision = next(situation);
     if (decision.end || isAlone(situation)) return decision;
-    return { steps: decision.steps, end: cancelled("Cancelled: nothing was given up.") };
+    return { steps: decision.steps, end: cancelled("Cancelled. No data was discarded.") };
   },
   act: recover,
 };
@@ -80,15 +80,21 @@ function next(situation: Situation): Decision<Recover> {
   const told = toldLoss(situation);
   if (!isAlone(situation)) {
     if (writer) {
-      const end = failed(`${writer.name} takes writes: nothing need be lost. Use switchover.`, "Refused");
+      const end = failed(
+        `${writer.name} already accepts writes, so no failover is needed. To change the primary, use a switchover.`,
+        "Refused",
+      );
       return { steps: steps(["Skipped", "Skipped", "Skipped"], told), end };
     }
     if (told === undefined) return { steps: steps(["Running", "Pending", "Pending"]), effect: {} };
     return { steps: steps(["Succeeded", "Running", "Pending"], told), effect: { told } };
   }
   if (writer?.name !== name)
-    return { steps: steps(["Succeeded", "Succeeded", "Running"], told), waitsFor: `${name} to take writes` };
-  const what = `${name} leads as cluster ${writer.clusterId ?? ""}; the others copy its data.`;
+    return {
+      steps: steps(["Succeeded", "Succeeded", "Running"], told),
+      waitsFor: `${name} to accept writes`,
+    };
+  const what = `Recovered from quorum loss: ${name} is the primary, with the new cluster ID ${writer.clusterId ?? ""}. The other instances will clone its data.`;
   const lost = told === undefined ? "" : ` What may be lost: ${told}`;
   return { steps: steps(["Succeeded", "Succeeded", "Succeeded"], told), end: succeeded(`${what}${lost}`) };
 }
@@ -104,16 +110,19 @@ async function recover(
   if (situation.operation.spec.failover?.acceptDataLoss !== true) return askedOnly(situation, mayBeLost);
   // The recovery must not discard more than the recorded loss.
   if (told === undefined || !mayBeLost.startsWith(told))
-    return { steps: steps(["Succeeded", "Pending", "Pending"], mayBeLost), waitsFor: "the next look" };
+    return {
+      steps: steps(["Succeeded", "Pending", "Pending"], mayBeLost),
+      waitsFor: "the possible data loss to be recorded",
+    };
   const done = await execute(context, situation, token);
   if (done !== undefined) return refused(situation, done);
-  const waitsFor = `${nameOf(situation)} to take writes`;
+  const waitsFor = `${nameOf(situation)} to accept writes`;
   return { steps: steps(["Succeeded", "Succeeded", "Running"], mayBeLost), waitsFor };
 }
 
 function askedOnly(situation: Situation, loss: string): Decision<Recover> {
-  const how = "Bring back one that is missing, or ask again with acceptDataLoss: true.";
-  const result = `${nameOf(situation)} can go on alone. What may be lost: ${loss} ${how}`;
+  const how = "Bring a missing member back, or retry with acceptDataLoss: true.";
+  const result = `Quorum can be recovered from ${nameOf(situation)}. Possible data loss: ${loss} ${how}`;
   return { steps: steps(["Succeeded", "Skipped", "Skipped"], loss), end: failed(result, "Refused") };
 }
 
@@ -122,9 +131,10 @@ function refused(situation: Situation, why: string): Decision<Recover> {
   const now = steps([told === undefined ? "Running" : "Succeeded", "Pending", "Pending"], told);
   const { startTime } = situation.operation.status ?? {};
   const sinceMs = situation.now.getTime() - Date.parse(startTime ?? "");
-  const reason = `${nameOf(situation)}: ${why}`;
-  if (!(sinceMs > REFUSING_MAX_MS)) return { steps: now, waitsFor: reason };
-  return { steps: now, end: failed(`${reason}.`, "Refused") };
+  const name = nameOf(situation);
+  if (!(sinceMs > REFUSING_MAX_MS))
+    return { steps: now, waitsFor: `${name} to accept the quorum recovery: ${why}` };
+  return { steps: now, end: failed(`Cannot recover quorum from ${name}: ${why}.`, "Refused") };
 }
 
 async function planOf(
@@ -132,14 +142,14 @@ async function planOf(
   situation: Situation,
 ): Promise<RecoverPlan | { readonly refused: string }> {
   const where = placeOf(context, situation);
-  if (!where) return { refused: "it has no address" };
+  if (!where) return { refused: "its pod has no IP address" };
   return context.agents.planRecovery(...where).catch((error: unknown) => ({ refused: errorText(error) }));
 }
 
 /** Returns the reason for a failure, or undefined on success. */
 async function execute(context: Context, situation: Situation, token: string): Promise<string | undefined> {
   const where = placeOf(context, situation);
-  if (!where) return "it has no address";
+  if (!where) return "its pod has no IP address";
   const answer = await context.agents
     .recover(...where, token)
     .catch((error: unknown) => ({ refused: errorText(error) }));

@@ -24,9 +24,9 @@ async function holdOne(store: HeldOperations, operation: Operation, why: string)
   if (status?.phase === "Running") {
     await holdRunning(store, { ...operation, status }, why);
   } else if (spec.cancel === true) {
-    await close(store, operation, cancelled("Cancelled before it began."));
+    await close(store, operation, CANCELLED_BEFORE_START);
   } else if (isTimedOut(operation, store.now)) {
-    await close(store, operation, failed(`Not begun within ${spec.timeout}: waited for ${why}.`, "TimedOut"));
+    await close(store, operation, buildTimeoutOutcome(operation, why));
   } else {
     await keepQueued(store, operation, why);
   }
@@ -51,10 +51,10 @@ async function holdRunning(
     await writeRecord(store, operation, withSteps(status, steps, { now: store.now, waitsFor }));
   } else if (spec.cancel === true) {
     const done = steps.filter(({ phase }) => phase === "Succeeded").length;
-    const result = `Cancelled: ${done} of ${steps.length} steps were done, the others are left as they are.`;
+    const result = `Cancelled after completing ${done} of ${formatCount(steps.length, "step")}.`;
     await close(store, operation, cancelled(result));
   } else {
-    await close(store, operation, failed(`Not done within ${spec.timeout}: waited for ${why}.`, "TimedOut"));
+    await close(store, operation, buildTimeoutOutcome(operation, why));
   }
 }
 
@@ -71,7 +71,7 @@ export async function holdOrphans(store: HeldOperations, waitsFor: string): Prom
   const open = await openOperations(store);
   for (const operation of open) {
     if (operation.status?.phase === "Running")
-      await close(store, operation, failed(`Cluster ${name} does not exist any more.`, "ClusterMissing"));
+      await close(store, operation, failed(`Cluster ${name} no longer exists.`, "ClusterMissing"));
     else await holdOne(store, operation, waitsFor);
   }
   return open.length;

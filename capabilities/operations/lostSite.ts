@@ -64,17 +64,17 @@ export function whyNotLost(
   const denial = accessDenial(own, "replicate", cluster);
   if (denial) return `${denial.cause}, so it could not be made read-only. ${denial.remedy}`;
   if (!clusterIdsOf(cluster).includes(writer))
-    return `${where} is not cluster ${writer}, whose data this one has. Name that in spec.replicaOf, or delete ${where}.`;
+    return `This cluster's data comes from cluster ID ${writer}, but ${where} has a different ID. Set spec.replicaOf to the original source, or delete ${where}.`;
   const [open] = openMembers(answers);
   const phase = open?.site?.phase ?? "writes";
   return open === undefined || phase === "follows" || phase === "returns" || phase === "unconfirmed"
     ? undefined
-    : `${where} answers, and ${open.name} takes writes: nothing need be lost. Promote without force, or stop ${where} first.`;
+    : `${where} is reachable, and its primary ${open.name} accepts writes. Use a planned promotion, which loses no data, or stop ${where} first.`;
 }
 
 const whyFarNotLost = (far: OtherNow["far"]): string | undefined =>
   far?.status?.phase === "writes"
-    ? "The other cluster answers, and takes writes: nothing need be lost. Promote without force, or stop it first."
+    ? "The source cluster is reachable and accepts writes. Use a planned promotion, which loses no data, or stop the source first."
     : undefined;
 
 const NAMED_MAX = 200;
@@ -88,8 +88,8 @@ export function lossOf(own: MemberStatus, { cluster, answers, far }: OtherNow, n
   const seconds = Math.max(0, Math.round((now.getTime() - Date.parse(hasUntil ?? "")) / 1_000));
   const since =
     hasUntil === undefined
-      ? "whatever the other has committed since its last transaction came here; this primary does not know when that was."
-      : `whatever the other has committed after ${hasUntil}, which is ${seconds} s ago.`;
+      ? "any transactions that the source committed after the last one that was replicated, whose time is unknown."
+      : `any transactions that the source committed after ${hasUntil} (${seconds} s ago).`;
   const told = [...answers, ...(cluster?.status?.members ?? [])].map(({ executed = "" }) => executed);
   const missing = subtractGtid(
     parseGtidSet([...told, far?.gtids, missingGtids].join(",")),
@@ -98,7 +98,9 @@ export function lossOf(own: MemberStatus, { cluster, answers, far }: OtherNow, n
   const text = formatGtidSet(missing);
   const named = text.length > NAMED_MAX ? `${text.slice(0, NAMED_MAX)}…` : text;
   const known =
-    missing.size === 0 ? "" : ` Known to be missing: ${countGtid(missing)} transactions (${named}).`;
+    missing.size === 0
+      ? ""
+      : ` Known to be missing: ${formatCount(countGtid(missing), "transaction")} (${named}).`;
   return `${since}${known}${describeApplierError(own)}${(cluster ?? far) ? COST : ""}${far ? UNSEEN : ""}`;
 }
 
@@ -106,5 +108,6 @@ const describeApplierError = ({ site }: MemberStatus): string =>
   site?.hasApplierError === true ? ` Replication stopped because ${site.problem}.` : "";
 
 const COST =
-  " When it returns it keeps them in a file and undoes them; if they change more than rows, it copies all data anew.";
-const UNSEEN = " Until its link reaches this cluster it may take writes: keep clients away from it.";
+  " If the source comes back, it saves those transactions to a file and rolls them back. If they contain more than row changes, it clones this cluster instead.";
+const UNSEEN =
+  " The source may accept writes until its replication link reaches this cluster, so keep clients away from it.";

@@ -172,7 +172,7 @@ describe("rollback", () => {
     world.kube.patch = patch;
     world.agents.asked.push("transfer shop-0");
     world.startPods();
-    expect((await world.finish()).result).toContain("the spec stays");
+    expect((await world.finish()).result).toContain("the spec was not reverted");
     expect(world.version).toBe("8.4");
   });
 });

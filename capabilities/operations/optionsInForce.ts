@@ -48,7 +48,7 @@ function refusal(
     const [option, why] = found;
     return {
       at: isDynamic(option) ? "online" : "restart",
-      refused: `mysqld of ${name} refuses ${option}: ${why}`,
+      refused: `mysqld on ${name} rejected ${option}: ${why}`,
     };
   }
   return undefined;
@@ -58,8 +58,8 @@ function refusal(
 function notYetTold(situation: Situation, data: readonly ObservedInstance[]): Obstacle | undefined {
   const answering = data.filter(({ member }) => member !== undefined);
   const behind = answering.find((one) => !isUpToDate(situation, one));
-  if (behind) return { at: "online", waitsFor: `${behind.name} to set them` };
-  return answering.length > 0 ? undefined : { at: "online", waitsFor: "an instance to answer" };
+  if (behind) return { at: "online", waitsFor: `${behind.name} to apply the options` };
+  return answering.length > 0 ? undefined : { at: "online", waitsFor: "an instance to respond" };
 }
 
 function notRestarted(

@@ -39,7 +39,7 @@ test("stop sets spec.stopped and succeeds when all pods are deleted", async () =
   await w.run();
   expect(w.status("stop")).toMatchObject({
     phase: "Succeeded",
-    result: "Stopped: no pods, nothing is served; the volumes stay.",
+    result: "Stopped the cluster. Its pods were deleted, and its volumes are kept.",
   });
 });
 
@@ -63,12 +63,12 @@ test("start succeeds when all instances are ready", async () => {
   w.serve(VOTERS);
   w.agents.members.delete("shop-2");
   await w.run();
-  expect(w.waits("start")).toMatch(/^Waits for shop-2: /);
+  expect(w.waits("start")).toMatch(/^Waits for shop-2 to become ready/);
   w.serve(VOTERS);
   await w.run();
   expect(w.status("start")).toMatchObject({
     phase: "Succeeded",
-    result: "Started: shop-0 takes writes in term 1.",
+    result: "Started the cluster: shop-0 accepts writes in term 1.",
   });
 });
 
@@ -80,7 +80,7 @@ test("a stop that times out is reverted", async () => {
   expect(stopped()).toBe(false);
   expect(w.status("stop")).toMatchObject({
     phase: "Failed",
-    result: expect.stringMatching(/^Not done within 5m: /),
+    result: expect.stringMatching(/^Timed out after 5m while waiting for /),
   });
 });
 
@@ -111,7 +111,7 @@ test("cancelling a stop reverts spec.stopped", async () => {
   expect(stopped()).toBe(false);
   expect(w.status("stop")).toMatchObject({
     phase: "Cancelled",
-    result: "Cancelled: spec.stopped is false again.",
+    result: "Cancelled: spec.stopped was reverted to false.",
   });
 });
 
@@ -122,7 +122,7 @@ test("stop fails and leaves spec.stopped alone when another client resets it", a
   w.change({ stopped: false });
   await w.run();
   expect(stopped()).toBe(false);
-  expect(w.status("stop").result).toBe("Somebody set spec.stopped to false meanwhile.");
+  expect(w.status("stop").result).toBe("Another client set spec.stopped to false during the operation.");
 });
 
 test("a stop resumes when the controller restarts after setting spec.stopped", async () => {

@@ -42,14 +42,16 @@ function power(stopped: boolean): Procedure<object, WriteStopped> {
     if (isStopped(cluster) !== stopped) {
       if (recorded(situation, WRITE)?.phase !== "Succeeded")
         return { steps: steps("Running", "Pending"), effect: { do: "write", stopped } };
-      const end = failed(`Somebody set spec.stopped to ${!stopped} meanwhile.`);
+      const end = failed(`Another client set spec.stopped to ${!stopped} during the operation.`);
       return { steps: steps("Succeeded", "Failed"), end };
     }
     const waitsFor = stopped ? stillUp(situation) : notServing(situation);
     if (waitsFor !== undefined) return { steps: steps("Succeeded", "Running"), waitsFor };
     const { writer } = situation.members;
-    const open = writer === undefined ? "" : `: ${writer.name} takes writes ${inTerm(writer)}`;
-    const result = stopped ? "Stopped: no pods, nothing is served; the volumes stay." : `Started${open}.`;
+    const open = writer === undefined ? "" : `: ${writer.name} accepts writes ${inTerm(writer)}`;
+    const result = stopped
+      ? "Stopped the cluster. Its pods were deleted, and its volumes are kept."
+      : `Started the cluster${open}.`;
     return { steps: steps("Succeeded", "Succeeded"), end: succeeded(result) };
   }
 
@@ -73,7 +75,7 @@ function power(stopped: boolean): Procedure<object, WriteStopped> {
       const decision = next(situation);
       if (decision.end) return decision;
       const effect = putBack(situation);
-      const fate = effect ? `spec.stopped is ${!stopped} again` : "spec.stopped stays as it is";
+      const fate = effect ? `spec.stopped was reverted to ${!stopped}` : "spec.stopped was left unchanged";
       return { steps: decision.steps, ...(effect && { effect }), end: cancelled(`Cancelled: ${fate}.`) };
     },
     giveUp(situation) {

@@ -29,7 +29,7 @@ test("a promotion changes nothing until the cluster is replicating", async () =>
   w.ask("act", { type: "promote" });
   await w.run();
   expect(w.status("act").phase).toBe("Queued");
-  expect(w.waits("act")).toMatch(/^Waits for it to follow east\/shop: /);
+  expect(w.waits("act")).toMatch(/^Waits for this cluster to replicate from east\/shop: /);
   expect(east().spec.replicaOf).toBeUndefined();
 });
 
@@ -80,14 +80,12 @@ test("a promotion moves replicaOf, reports the source's progress and succeeds wh
   const message = "retail/shop lacks 40 transactions.";
   w.kube.put({ ...east(), status: { replicaOf: { state: "Writing", message } } } as MySQLCluster);
   await w.run();
-  expect(w.waits("act")).toBe(
-    "Waits for east/shop to give the writes away. retail/shop lacks 40 transactions.",
-  );
+  expect(w.waits("act")).toBe("Waits for east/shop to switch over. retail/shop lacks 40 transactions.");
   site({ phase: "writes", epoch: 1, writer: "b" });
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Succeeded",
-    result: "retail/shop takes writes, and east/shop follows it.",
+    result: "Promoted retail/shop: it now accepts writes, and east/shop replicates from it.",
   });
 });
 
@@ -110,7 +108,7 @@ test.each([
 });
 
 test.each([
-  ["this cluster does not admit the source", "retail", { trustedNamespaces: [] }, /to admit east/],
+  ["this cluster does not allow the source", "retail", { trustedNamespaces: [] }, /to admit east/],
   ["the source follows a third cluster", "east", { replicaOf: { cluster: "north" } }, /third cluster/],
 ])("changes nothing while %s", async (_, namespace, spec, reason) => {
   await w.kube.patch(siteRef(namespace), { spec });

@@ -66,9 +66,9 @@ function findObstacle(own: MySQLCluster, source: MySQLCluster): string | undefin
   const name = qualifiedName(source);
   const denial = switchoverDenial(own, source);
   if (denial) return denial.waitsFor;
-  if (namesAnother(own, source)) return `spec.replicaOf to name ${name}, the source in status.replicaOf`;
+  if (namesAnother(own, source)) return `spec.replicaOf to refer to ${name}, the source in status.replicaOf`;
   return namesAnother(source, own)
-    ? `${name} to be the writer, without a spec.replicaOf that names a third cluster`
+    ? `${name} to become the writer (its spec.replicaOf refers to a third cluster)`
     : undefined;
 }
 
@@ -88,12 +88,12 @@ const planned: Procedure<Facts, Move> = {
     const { replicaOf } = cluster.spec;
     const source = cluster.status?.replicaOf?.source;
     if (replicaOf === undefined || source === undefined)
-      return { waitsFor: "spec.replicaOf: it follows nobody" };
+      return { waitsFor: "spec.replicaOf to be set (this is not a replica cluster)" };
     const { state = "", message = state } = cluster.status?.replicaOf ?? {};
     // The status may be stale. A cluster that still accepts writes has to become a replica first.
     const isFollower = members.leader?.site?.phase === "follows";
     if (state !== "Following" || !isFollower)
-      return { waitsFor: `it to follow ${source}: ${message.replace(/\.$/, "")}` };
+      return { waitsFor: `this cluster to replicate from ${source}: ${message.replace(/\.$/, "")}` };
     if (situation.obstacle !== undefined) return { waitsFor: situation.obstacle };
     return { steps: steps("Pending", "Pending"), before: { source } };
   },
@@ -105,17 +105,23 @@ const planned: Procedure<Facts, Move> = {
     const source = sourceOf(situation);
     if (!takesWrites(situation)) {
       const why = situation.told === undefined ? "" : `. ${situation.told}`;
-      return { steps: steps("Succeeded", "Running"), waitsFor: `${source} to give the writes away${why}` };
+      return { steps: steps("Succeeded", "Running"), waitsFor: `${source} to switch over${why}` };
     }
     const { name, namespace } = situation.cluster.metadata;
-    const end = succeeded(`${namespace}/${name} takes writes, and ${source} follows it.`);
+    const end = succeeded(
+      `Promoted ${namespace}/${name}: it now accepts writes, and ${source} replicates from it.`,
+    );
     return { steps: steps("Succeeded", "Succeeded"), end };
   },
   isWhole: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
   cancel(situation) {
     if (takesWrites(situation)) return planned.next(situation);
     const { steps: known = [] } = situation.operation.status ?? {};
-    return { steps: known, ...putBack(situation), end: cancelled("Cancelled: it follows as before.") };
+    return {
+      steps: known,
+      ...putBack(situation),
+      end: cancelled("Cancelled. This cluster is still a replica."),
+    };
   },
   giveUp: (situation) => (takesWrites(situation) ? {} : putBack(situation)),
   act: move,
