@@ -1,4 +1,4 @@
-/** Who comes when: two at once, what waits, what expires. */
+/** Tests the queueing, suspension and expiry of operations. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { refuse } from "../../api/kinds/problem";
 import { PlayedOperations } from "../../testkit/controller/playedOperations";
@@ -12,7 +12,7 @@ beforeEach(async () => {
 
 const phase = (name: string) => w.status(name).phase;
 
-test("two at once: the older goes first, the other waits and says for whom, then has its turn", async () => {
+test("the older of two operations runs first, and the other reports what it is waiting for", async () => {
   w.ask("b-first", { type: "switchover" });
   w.nowMs += 1_000;
   w.ask("a-second", { type: "switchover" });
@@ -28,7 +28,7 @@ test("two at once: the older goes first, the other waits and says for whom, then
   expect(w.agents.asked).toEqual(["transfer shop-0", "transfer shop-1"]);
 });
 
-test("what runs goes on although an older one is seen only now", async () => {
+test("a running operation continues when an older operation is discovered", async () => {
   w.ask("late", { type: "switchover" });
   await w.run();
   w.nowMs -= 60_000;
@@ -38,7 +38,7 @@ test("what runs goes on although an older one is seen only now", async () => {
   expect([phase("late"), phase("older")]).toEqual(["Running", "Queued"]);
 });
 
-test("at: window waits for one, however long, and holds up nobody", async () => {
+test("an operation with at: window waits without timing out or blocking other operations", async () => {
   w.nowMs = Date.parse("2026-11-23T12:00:00Z");
   w.change({ maintenance: { windows: [{ schedule: "0 3 * * *", duration: "1h" }] } });
   w.ask("at-night", { type: "restart", at: "window" });
@@ -58,7 +58,7 @@ test("at: window waits for one, however long, and holds up nobody", async () => 
   expect(w.status("at-night").result).toMatch(/^Not done within 1h/);
 });
 
-test("cancelled in the queue: never begun", async () => {
+test("an operation that is cancelled in the queue never starts", async () => {
   w.ask("first", { type: "switchover" });
   w.nowMs += 1_000;
   w.ask("second", { type: "restart" });
@@ -69,7 +69,7 @@ test("cancelled in the queue: never begun", async () => {
   expect(w.status("second").conditions?.[1]).toMatchObject({ status: "True", reason: "Cancelled" });
 });
 
-test("what the rules refuse when its turn has come has failed with their words", async () => {
+test("an operation is validated again when it starts, and fails with the validation error", async () => {
   w.rules = ({ spec }, { status }) => {
     const got = spec.rebuild?.instances.find((name) => name === status?.primary);
     const path = ["spec", "rebuild", "instances"];
@@ -83,7 +83,7 @@ test("what the rules refuse when its turn has come has failed with their words",
   });
 });
 
-test("a paused cluster: it waits and says so, and goes on afterwards", async () => {
+test("an operation waits while its cluster is paused and starts afterwards", async () => {
   w.change({ paused: true });
   w.ask("act", { type: "switchover" });
   expect(await w.run()).toEqual({ requeueAfterMs: 10_000 });
@@ -94,11 +94,11 @@ test("a paused cluster: it waits and says so, and goes on afterwards", async () 
   expect(phase("act")).toBe("Running");
 });
 
-describe("a running act of a paused cluster", () => {
+describe("a running operation on a paused cluster", () => {
   const PAUSED = "Waits for shop to be unpaused.";
   const HALF = "Waits for shop to be unpaused, to end what is half done.";
 
-  test("restart: cancelled, it ends at once", async () => {
+  test("a cancelled restart ends immediately", async () => {
     w.ask("act", { type: "restart" });
     await w.run();
     w.change({ paused: true });
@@ -112,7 +112,7 @@ describe("a running act of a paused cluster", () => {
     });
   });
 
-  test("restart: its time is over, and nothing comes of it when the pause ends", async () => {
+  test("a restart that times out does not resume when the cluster is unpaused", async () => {
     w.ask("act", { type: "restart", timeout: "1m" });
     await w.run();
     w.change({ paused: true });
@@ -131,7 +131,7 @@ describe("a running act of a paused cluster", () => {
     expect(w.deleted("Pod")).toEqual(before);
   });
 
-  test("of a cluster whose spec is refused, likewise", async () => {
+  test("a cancelled restart also ends immediately when the cluster's spec is invalid", async () => {
     w.ask("act", { type: "restart" });
     await w.run();
     w.ports = { ...w.ports, rules: () => [refuse(["spec", "version"], "not known", { remedy: "No." })] };
@@ -140,7 +140,7 @@ describe("a running act of a paused cluster", () => {
     expect(phase("act")).toBe("Cancelled");
   });
 
-  test("a leader that was asked, a volume that was emptied, a field that was written: held to be ended well", async () => {
+  test("a cancelled switchover, rebuild or stop keeps running if a step is partly completed", async () => {
     const emptied = { "shop-2.volume": "uid" };
     const steps = (...phases: [string, string][]) => phases.map(([name, at]) => ({ name, phase: at }));
     const halves = {
@@ -166,7 +166,7 @@ describe("a running act of a paused cluster", () => {
     for (const name of Object.keys(halves)) expect([phase(name), w.waits(name)]).toEqual(["Running", HALF]);
   });
 
-  test("one in whose record nothing is half done yet ends", async () => {
+  test("a cancelled operation ends if no step is partly completed", async () => {
     const steps = (...names: string[]) => names.map((name) => ({ name, phase: "Pending" }));
     const wholes = {
       switchover: steps("hand over", "open"),
@@ -191,7 +191,7 @@ describe("a running act of a paused cluster", () => {
   });
 });
 
-test("a cluster that does not exist is waited for; one that is deleted fails what is open", async () => {
+test("an operation waits for a missing cluster and fails when its cluster is being deleted", async () => {
   const shop = w.cluster();
   w.kube.objects.delete("MySQLCluster retail/shop");
   w.ask("act", { type: "switchover" });
@@ -202,7 +202,7 @@ test("a cluster that does not exist is waited for; one that is deleted fails wha
   expect(w.status("act")).toMatchObject({ phase: "Failed", result: "Cluster shop is deleted." });
 });
 
-test("ttl: the record goes, and an event says how it ended", async () => {
+test("a finished operation is deleted after its ttl, with an event that records the result", async () => {
   w.ask("act", { type: "switchover", ttl: "10m" });
   await w.run();
   w.lead("shop-1", 2);
@@ -216,7 +216,7 @@ test("ttl: the record goes, and an event says how it ended", async () => {
   expect(w.events("Expired")[0]).toMatch(/^Deleted 10m after its end: shop-0 -> shop-1/);
 });
 
-test("a cluster without acts costs no call for them", async () => {
+test("a cluster without operations makes no MySQLOperation API calls", async () => {
   w.kube.calls.length = 0;
   await w.run();
   expect(w.kube.calls.filter((call) => call.includes("MySQLOperation"))).toEqual([]);

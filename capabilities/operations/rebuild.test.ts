@@ -1,4 +1,4 @@
-/** type rebuild: whole runs of the controller. */
+/** Tests the rebuild operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import { PlayedOperations } from "../../testkit/controller/playedOperations";
 
@@ -18,7 +18,9 @@ function claim(instance: string, uid: string): void {
 
 const removed = () => w.kube.calls.filter((call) => call.startsWith("delete "));
 
-/** Kubernetes makes volume and pod anew; the agent is another member, not yet ready. */
+/**
+ * Simulates Kubernetes re-creating the volume and the pod. The agent is a new member that is not ready yet.
+ */
 function comeBack(name: string): void {
   claim(name, "new");
   w.nowMs += 1_000;
@@ -33,7 +35,7 @@ function comeBack(name: string): void {
   });
 }
 
-/** The leader has voted the old one out and the new one in. */
+/** Simulates the leader replacing the old member with the new one. */
 function join(name: string): void {
   const voters = ["shop-0", "shop-1", "shop-2"].map((one) => (one === name ? `${one}.2` : `${one}.1`));
   for (const [key, member] of w.agents.members) {
@@ -46,7 +48,7 @@ function join(name: string): void {
   }
 }
 
-test("volume and pod go, a new member is cloned and voted in; then it is done", async () => {
+test("rebuild deletes the volume and the pod, and succeeds when the new member is a voter", async () => {
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
   expect(removed()).toEqual([
@@ -71,7 +73,7 @@ test("volume and pod go, a new member is cloned and voted in; then it is done", 
   expect(removed()).toHaveLength(2);
 });
 
-test("a controller that starts anew at any moment removes nothing twice", async () => {
+test("rebuild deletes nothing twice when the controller restarts", async () => {
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
   w.startAnew();
@@ -84,7 +86,7 @@ test("a controller that starts anew at any moment removes nothing twice", async 
   expect(removed()).toHaveLength(2);
 });
 
-test("it ended between the volume and the pod: the pod still goes", async () => {
+test("rebuild still deletes the pod when the controller restarts after deleting the volume", async () => {
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   const pod = w.kube.find("Pod retail/shop-2-0")!;
   await w.run();
@@ -97,7 +99,7 @@ test("it ended between the volume and the pod: the pod still goes", async () => 
   expect(w.kube.find("Pod retail/shop-2-0")).toBeUndefined();
 });
 
-test("one at a time", async () => {
+test("rebuilds one instance at a time", async () => {
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2", "shop-1"] } });
   await w.run();
   comeBack("shop-2");
@@ -109,7 +111,7 @@ test("one at a time", async () => {
   expect(w.status("act").progress).toBe("2/4");
 });
 
-test("never the primary: it became that while the act waited", async () => {
+test("rebuild fails if the instance has become the primary", async () => {
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-0"] } });
   await w.run();
   expect(w.status("act")).toMatchObject({
@@ -119,7 +121,7 @@ test("never the primary: it became that while the act waited", async () => {
   expect(removed()).toEqual([]);
 });
 
-test("never what nobody else has, unless that is accepted", async () => {
+test("rebuilding an instance with errant transactions requires acceptLoss", async () => {
   w.agents.members.set("shop-2", { ...w.agents.members.get("shop-2")!, errant: "u:7" });
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
@@ -131,7 +133,7 @@ test("never what nobody else has, unless that is accepted", async () => {
   expect(removed()).toHaveLength(2);
 });
 
-test("never without a majority of the others: it waits, forced or not", async () => {
+test("rebuild waits while the instance is needed for quorum, even with force", async () => {
   const quorum = { voters: 3, needed: 2, alive: 2 };
   w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, quorum });
   w.agents.members.delete("shop-1");
@@ -141,7 +143,7 @@ test("never without a majority of the others: it waits, forced or not", async ()
   expect(removed()).toEqual([]);
 });
 
-test("another does not serve: it waits for it", async () => {
+test("rebuild waits for the other instances to become ready", async () => {
   w.agents.members.set("shop-1", { ...w.agents.members.get("shop-1")!, ready: false, phase: "is slow" });
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
@@ -155,7 +157,7 @@ function foreignService(name: string): void {
   w.nowMs += 30_000;
 }
 
-test("its pod would come back on somebody else's Service: it waits for that, forced or not", async () => {
+test("rebuild waits while an unmanaged Service has a name that the pod needs, even with force", async () => {
   foreignService("shop-primary");
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
   await w.run();
@@ -163,7 +165,7 @@ test("its pod would come back on somebody else's Service: it waits for that, for
   expect(removed()).toEqual([]);
 });
 
-test("a pool that waits for its Service to be restarted does not hold up a voter's rebuild", async () => {
+test("a pool whose restart is blocked by a Service conflict does not delay the rebuild of a voter", async () => {
   const readReplicas = [{ name: "eu" }];
   w.change({ readReplicas });
   w.serve(["shop-0", "shop-1", "shop-2"]);
@@ -178,7 +180,7 @@ test("a pool that waits for its Service to be restarted does not hold up a voter
   expect(removed()).toContain("delete Pod retail/shop-2-0");
 });
 
-test("a member that is lost for good: its pod does not end by itself, and the act says what to do", async () => {
+test("rebuild explains how to delete a pod that is stuck terminating on a lost node", async () => {
   w.agents.members.delete("shop-2");
   const pod = w.kube.find("Pod retail/shop-2-0")!;
   const terminating = { ...pod, metadata: { ...pod.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } };
@@ -190,7 +192,7 @@ test("a member that is lost for good: its pod does not end by itself, and the ac
   expect(w.waits("act")).toContain("if that node is lost: kubectl delete pod shop-2-0 --force");
 });
 
-test("cancelled: what is emptied is seen to its end, the rest is left", async () => {
+test("a cancelled rebuild finishes the current instance and skips the others", async () => {
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2", "shop-1"] } });
   await w.run();
   w.cancel("act");

@@ -1,11 +1,13 @@
 /**
- * type rebuild: an instance's volume and pod are removed; Kubernetes makes both anew, empty, which is a new
- * member: its agent takes a clone, the leader votes the old one out and the new one in (docs/recover.md).
- * From a backup the new volume is filled first (filling.ts), and the member gets only what came since from
- * the primary. One at a time, never the primary, never without a majority of the others. What was removed is
- * on record by its UIDs, so nothing is removed twice. But the record alone removes nothing: whoever may write
- * a status could put any volume on it. So every check is made again before a volume goes, and before the pod
- * that still uses it.
+ * The rebuild operation deletes an instance's volume and pod. Kubernetes re-creates both, and the empty
+ * volume makes the instance a new member: its agent clones the data, and the leader replaces the old member
+ * with the new one (docs/recover.md). With `from: backup`, the volume is restored first (volumeRefill.ts),
+ * and the member replicates only the later transactions.
+ *
+ * Instances are rebuilt one at a time, and only while the others keep quorum. The primary is never rebuilt.
+ * Deleted objects are recorded by UID, so nothing is deleted twice. The status alone never authorises a
+ * deletion, because anyone who can write it could name any volume. Every check is therefore repeated before
+ * deleting a volume, and again before deleting the pod that uses it.
  */
 import { isStopped } from "../cluster/cluster";
 import { isAwaited, isBlocked } from "../run/blocked";
@@ -34,16 +36,14 @@ import type { ObservedInstance } from "../cluster/instance";
 const EMPTY = "empty ";
 const emptyStep = (name: string): string => `${EMPTY}${name}`;
 const isFromBackup = ({ operation }: Situation): boolean => operation.spec.rebuild?.from === "backup";
-/** How it gets its data. */
 const copyStep = (situation: Situation, name: string): string =>
   `${isFromBackup(situation) ? "restore" : "clone"} ${name}`;
-/** Keys of what was there before. */
+/** Keys in `status.before`. */
 const MEMBER = (name: string): string => `${name}.member`;
 const VOLUME = (name: string): string => `${name}.volume`;
 const POD = (name: string): string => `${name}.pod`;
 const BACKUP = (name: string): string => `${name}.backup`;
 
-/** How far one instance is. */
 type Stage =
   | { readonly at: "waiting" }
   | { readonly at: "emptying" }
@@ -55,7 +55,7 @@ export const rebuild: Procedure<RebuildFacts, EmptyVolume> = {
   begin(situation) {
     const names = targets(situation);
     const { exchange: { name = "", keptOn = "" } = {} } = situation;
-    // A volume that keeps data is not made anew.
+    // The volume that holds the data from before an in-place restore must not be deleted.
     if (names.includes(keptOn))
       return { waitsFor: `MySQLRestore ${name} to be concluded: ${keptOn} keeps the data from before` };
     const pending = (name: string): StepNow => ({ name, phase: "Pending" });
@@ -65,14 +65,14 @@ export const rebuild: Procedure<RebuildFacts, EmptyVolume> = {
     };
   },
   next: decide,
-  /** Whose volume is on record was emptied, or is about to be. */
+  /** A recorded volume has been deleted or is about to be. */
   isWhole({ steps = [], before = {} }) {
     const open = steps.filter(({ name, phase }) => !name.startsWith(EMPTY) && phase !== "Succeeded");
     return open.every(({ name }) => before[VOLUME(name.slice(name.indexOf(" ") + 1))] === undefined);
   },
   cancel(situation) {
     const stages = targets(situation).map((name) => stageOf(situation, name));
-    // What is emptied already is seen to the end: half a member helps nobody.
+    // An instance whose volume is already deleted is unusable until its rebuild finishes.
     if (stages.some(({ at }) => at === "emptying" || at === "cloning")) return decide(situation, true);
     const done = stages.filter(({ at }) => at === "done").length;
     const end = cancelled(
@@ -113,8 +113,8 @@ function resultOf(situation: RebuildSituation, names: readonly string[]): string
 }
 
 /**
- * The volume is deleted and goes with the pod that uses it: that one may have become the primary, or the last
- * copy.
+ * The claim is marked for deletion and disappears with its pod. The checks run again, because the instance
+ * may have become the primary or the last copy of the data.
  */
 function goOn(
   situation: RebuildSituation,
@@ -135,7 +135,7 @@ function goOn(
   return { steps, waitsFor, effect: { do: "empty", instance, claim, ...more } };
 }
 
-/** The checks right before the data goes: what admission saw may be hours old. */
+/** Runs the checks immediately before the data is deleted, because admission may have run hours ago. */
 function beginOne(
   situation: RebuildSituation,
   instance: ObservedInstance,
@@ -176,7 +176,7 @@ function emptyOne(instance: ObservedInstance, { steps, claim, fillFrom }: Emptyi
   };
 }
 
-/** What makes it wrong to go on, whoever waits. */
+/** Finds a reason why the instance must not be rebuilt. */
 function refusal(
   { operation, members, instances, cluster }: Situation,
   instance: ObservedInstance,
@@ -211,7 +211,7 @@ function waits(situation: Situation, instance: ObservedInstance): string | undef
   return others.map((one) => lacks(one, situation)).find((why) => why !== undefined);
 }
 
-/** By what is there now: of the status a change of this moment is not yet part. */
+/** Uses the observed pods, because the status does not yet reflect a change that has just been made. */
 function isRolling({ cluster, members }: Situation): boolean {
   if (cluster.spec.update.strategy !== "rolling") return false;
   const { outdated } = restartsOf(members.all);
@@ -223,13 +223,14 @@ function stageOf(situation: RebuildSituation, name: string): Stage {
   const claim = beforeOf(situation, VOLUME(name));
   if (claim === undefined) return { at: "waiting" };
   const present = situation.claims.get(name);
-  // On record and not deleted: the controller ended before it did so, or nobody ever decided it.
+  // If the claim is recorded but not deleted, the controller exited before deleting it, or the status was
+  // forged.
   if (present?.uid === claim) return { at: present.going ? "emptying" : "waiting" };
   const why = situation.filling?.[name]?.replace(/\.$/, "") ?? lacksAsNew(situation, name);
   return why === undefined ? { at: "done" } : { at: "cloning", why };
 }
 
-/** What the new member of this name lacks to be in the old one's place; undefined = nothing. */
+/** Returns what is still needed for the new member to replace the old one, or undefined once it has. */
 function lacksAsNew(situation: RebuildSituation, name: string): string | undefined {
   const { leader, countsOn } = situation.members;
   const old = beforeOf(situation, MEMBER(name)) ?? "";
@@ -262,7 +263,7 @@ function stepsOf(situation: RebuildSituation): readonly StepNow[] {
   });
 }
 
-/** A pod on a node that is gone never ends: only a person knows that it will not come back. */
+/** A pod on a lost node never terminates. Only the user can know that the node will not come back. */
 function podWait({ name, pod }: ObservedInstance, uid: string | undefined): string | undefined {
   if (!pod?.terminating || pod.uid !== uid) return undefined;
   const node = pod.node === undefined ? "" : ` on ${pod.node}`;

@@ -1,4 +1,4 @@
-/** What a rebuild reads of the instances' volumes, and how it empties one. */
+/** Reads and deletes instance volumes for the rebuild operation. */
 import { ANNOTATION } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
 import { isInPods } from "../../api/kinds/podData";
@@ -12,7 +12,7 @@ import type { Situation } from "./decision";
 
 interface Claim {
   readonly uid: string;
-  /** It is deleted, and goes as soon as no pod uses it. */
+  /** The claim is marked for deletion, and disappears when no pod uses it. */
   readonly going: boolean;
   /** A backup was restored to it. */
   readonly filled: boolean;
@@ -21,11 +21,11 @@ interface Claim {
 export interface RebuildFacts {
   /** The data volumes' claims, by instance. */
   readonly claims: ReadonlyMap<string, Claim>;
-  /** From a backup: the one to take, or why there is none. */
+  /** For `from: backup`: the backup to restore, or why none is usable. */
   readonly backup?: Choice;
-  /** Volumes that are being filled, by instance: how far that is, as a sentence. */
+  /** The progress message of each volume that is being restored, by instance. */
   readonly filling?: Observed["filling"];
-  /** A restore in place that is not concluded. */
+  /** An in-place restore that has not been concluded. */
   readonly exchange?: Observed["exchange"];
 }
 
@@ -36,7 +36,7 @@ export interface EmptyVolume {
   readonly instance: ObservedInstance;
   readonly claim: string;
   readonly pod?: string;
-  /** The MySQLBackup that its next volume is filled from. */
+  /** The MySQLBackup to restore onto the new volume. */
   readonly fillFrom?: string;
 }
 
@@ -66,7 +66,7 @@ async function readClaims(
   return claims;
 }
 
-/** Data that are in the pods: who has another pod has an empty volume. */
+/** With ephemeral storage a new pod has an empty volume, so the pod stands in for the claim. */
 function podsAsVolumes(
   { observed: { instances = [] } }: Pick<Context, "observed">,
   asked: readonly string[],
@@ -80,8 +80,9 @@ function podsAsVolumes(
 }
 
 /**
- * The claim first: so Kubernetes waits for a new one before it makes the pod. By their UIDs: these and no
- * others. Where the new volume is to be filled, the pod goes with its StatefulSet's wish for one.
+ * Deletes the claim first, so that Kubernetes waits for a new claim before it re-creates the pod. Deletions
+ * are conditional on the UID. If the new volume will be restored from a backup, the StatefulSet is scaled to
+ * zero instead of deleting the pod.
  */
 export async function emptyVolume(
   context: Context,

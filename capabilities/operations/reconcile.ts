@@ -1,7 +1,7 @@
 /**
- * Carries out the operations of one cluster, one after the other, in the cluster's own run: so nobody else
- * moves its pods or writes its spec at the same time. A controller that starts anew continues where the last
- * one stopped, by the record.
+ * Runs a cluster's operations one at a time, as part of the cluster's reconciliation, so that no other part
+ * of the controller disrupts its pods or writes its spec concurrently. A restarted controller resumes from
+ * the operation's status.
  */
 import { formatDenial } from "../../api/kinds/problem";
 import { operationDenials } from "../../api/mysql/guests";
@@ -17,14 +17,14 @@ import { cancelled, failed, type Decision, type Procedure, type Situation } from
 import { begun, isTimedOut, withSteps, type End, type Operation } from "./record";
 import { close, keepQueued, openOperations, type Operations, type OperationStore } from "./store";
 
-/** Carries out the first that is open, and tells the others that they wait. */
+/** Advances the first unfinished operation, and marks the others as queued. */
 export async function reconcileOperations(context: Context, known: Operations): Promise<Partial<Observed>> {
-  if (!context.observed.instances) return {}; // Nobody knows whom an act would take.
+  if (!context.observed.instances) return {}; // The instances could not be observed.
   const store = openStoreIn(context, known.open);
   if (!store) return {};
   const waiting = await openOperations(store);
   const closed = closedWindow(context.cluster, context.now);
-  // Who waits for a window holds up nobody.
+  // An operation that is waiting for a maintenance window does not block the others.
   const windowOf = ({ spec }: Operation) => (spec.at === "window" ? closed : undefined);
   const first =
     waiting.find(({ status }) => status?.phase === "Running") ??
@@ -59,7 +59,7 @@ export async function reconcileOperations(context: Context, known: Operations): 
 const agentRenewal = (decision: Decision | undefined): Partial<Observed> =>
   decision?.needsCurrentAgents ? { needsCurrentAgents: true } : {};
 
-/** What others have to wait for. */
+/** Selects the disruptions that other reconcilers have to wait for. */
 const underway = ({ handsOver, settling }: Decision): Pick<Decision, "handsOver" | "settling"> => ({
   ...(handsOver && { handsOver }),
   ...(settling !== undefined && { settling }),
@@ -79,12 +79,12 @@ interface Work {
   readonly known: Operations;
 }
 
-/** What was decided, and the operation as it is on record then. */
+/** A decision, with the operation as it was stored afterwards. */
 interface Outcome extends Decision {
   readonly onRecord: Operation;
 }
 
-/** Undefined when nothing more is to be done with it in this run. */
+/** Returns undefined if the operation needs nothing more in this reconciliation. */
 async function carryOn(work: Work, operation: Operation): Promise<Outcome | undefined> {
   const { context, store, known } = work;
   const { type } = operation.spec;
@@ -93,7 +93,7 @@ async function carryOn(work: Work, operation: Operation): Promise<Outcome | unde
     await close(store, operation, failed(`spec.type: not supported yet; got ${type}.`, "Refused"));
     return undefined;
   }
-  // Checked at every step: trust may be withdrawn, and the status of a guest's object proves nothing.
+  // Checked at every step, because trust may be withdrawn and a tenant can forge its operation's status.
   const denied = formatDenial(operationDenials(operation, context.cluster));
   if (denied !== undefined) {
     await close(store, operation, failed(denied, "Refused"));
@@ -105,7 +105,7 @@ async function carryOn(work: Work, operation: Operation): Promise<Outcome | unde
   return running && nextStep(work, procedure, { ...situation, operation: running });
 }
 
-/** @returns the operation with its record; undefined when it is over already, or must wait. */
+/** Returns the running operation, or undefined if it has ended or has to wait. */
 async function ensureBegun(
   { context: { cluster, observed }, store, known }: Work,
   procedure: Procedure,
@@ -119,7 +119,7 @@ async function ensureBegun(
   const refused = formatDenial(known.rules(operation, cluster));
   if (refused !== undefined) return end(failed(refused, "Refused"));
   const { exchange } = observed;
-  // Nobody moves pods while data are exchanged.
+  // Pods must not be disrupted while an in-place restore swaps the data.
   const beginning = exchange?.closed
     ? { waitsFor: `MySQLRestore ${exchange.name} to exchange the data` }
     : procedure.begin(situation);
@@ -130,7 +130,7 @@ async function ensureBegun(
   return undefined;
 }
 
-/** What is to be done is on record before it is done, and what was done after it. */
+/** Records the decision, executes its effect and then records the result. */
 async function nextStep(
   { context, store }: Work,
   procedure: Procedure,
@@ -171,7 +171,6 @@ function decide(how: Procedure, situation: Situation): Decision {
   return { steps: decision.steps, end, ...how.giveUp?.(situation, end) };
 }
 
-/** What every type is decided by. */
 function situationOf(context: Context, operation: Operation): Situation {
   const { cluster, members, observed, now } = context;
   const { instances = [] } = observed;

@@ -1,4 +1,6 @@
-/** MySQLOperation: what a person asks for once, carried out in the cluster's own run. */
+/**
+ * Reconciles MySQLOperations, which are one-off actions that run as part of their cluster's reconciliation.
+ */
 import { formatProblem, type Problem } from "../../api/kinds/problem";
 import type { Log } from "../../kube/log";
 import { refOf } from "../../kube/objects";
@@ -19,7 +21,7 @@ export const openOperationsBy = (
   isAdmitted?: (cluster: string, namespace: string) => boolean,
 ): OpenRecords<MySQLOperation> => new OpenRecords(OPERATIONS, isAdmitted);
 
-/** Comes after members, before what moves pods. */
+/** Runs after the members reconciler and before the reconcilers that disrupt pods. */
 export const createOperationReconciler = (known: Operations): Reconciler => ({
   name: "operations",
   rights: RIGHTS,
@@ -44,7 +46,7 @@ async function hold(
   return waiting > 0 ? HELD_MS : undefined;
 }
 
-/** All operations there are. @returns the keys of clusters that have something to do */
+/** Scans all operations, deletes expired ones, and returns the keys of the clusters that have work to do. */
 export function sweepOperations(
   {
     kube,

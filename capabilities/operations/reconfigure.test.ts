@@ -1,4 +1,4 @@
-/** Type reconfigure: whole runs of the controller. */
+/** Tests the reconfigure operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { VOTERS } from "../../testkit/controller/playedCluster";
@@ -13,7 +13,7 @@ beforeEach(async () => {
 
 const config = (): MySQLClusterSpec["config"] => w.cluster().spec.config;
 
-/** The API server counts a written spec; the played one leaves that to us. */
+/** Increments the generation, which the fake API server does not do, and lets the agents confirm it. */
 function taken(more: Parameters<typeof w.serve>[1] = {}): void {
   w.change(w.cluster().spec);
   w.serve(VOTERS, more);
@@ -23,7 +23,7 @@ function ask(options: NonNullable<MySQLClusterSpec["config"]>, more: object = {}
   w.ask("tune", { type: "reconfigure", reconfigure: { config: options }, ...more });
 }
 
-/** Pods that wait for a restart get it, one after the other. */
+/** Runs the rolling restart to completion. */
 async function restartAll(): Promise<void> {
   for (let run = 0; run < 12; run += 1) {
     await w.run();
@@ -32,7 +32,7 @@ async function restartAll(): Promise<void> {
   }
 }
 
-test("what goes online: written in the spelling that the spec has, followed, done", async () => {
+test("reconfigure applies a dynamic option online and keeps its spelling in the spec", async () => {
   ask({ max_connections: 300 });
   await w.run();
   expect(config()).toEqual({ "max-connections": 300, sql_mode: "ANSI" });
@@ -53,7 +53,7 @@ test("what goes online: written in the spelling that the spec has, followed, don
   ]);
 });
 
-test("an option that is refused online is put back, and the reason stays", async () => {
+test("reconfigure rolls back and reports the error when mysqld rejects an option online", async () => {
   ask({ max_connections: 300, wait_timeout: 5 });
   await w.run();
   taken({ options: { refused: { wait_timeout: "Incorrect argument type." } } });
@@ -67,7 +67,7 @@ test("an option that is refused online is put back, and the reason stays", async
   expect(w.steps("tune").at(-1)).toBe("put spec.config back Succeeded");
 });
 
-test("an option that waits for a restart: the rolling restart takes it to the end", async () => {
+test("reconfigure applies a static option with a rolling restart", async () => {
   ask({ innodb_page_cleaners: 2 });
   await w.run();
   taken();
@@ -81,7 +81,7 @@ test("an option that waits for a restart: the rolling restart takes it to the en
   });
 });
 
-test("mysqld does not start with it on the first replica: nobody else is restarted for it", async () => {
+test("reconfigure restarts no other instance when the first replica cannot start with the option", async () => {
   ask({ innodb_page_cleaners: 2 });
   await w.run();
   taken();
@@ -101,7 +101,7 @@ test("mysqld does not start with it on the first replica: nobody else is restart
   expect(w.deleted("Pod")).toHaveLength(1);
 });
 
-test("somebody else's later value stays; the tool that keeps it is named", async () => {
+test("reconfigure keeps a value that a GitOps tool wrote later, and names the tool", async () => {
   ask({ max_connections: 300, wait_timeout: 5 });
   await w.run();
   w.change(w.cluster().spec);
@@ -127,7 +127,7 @@ test.each([
     end: () => void (w.nowMs += 300_000),
     result: /^Not done within 5m: waited for .* Put back: /,
   },
-])("$name: what was there before is back", async ({ more, end, result }) => {
+])("a reconfigure that ends as $name restores the previous values", async ({ more, end, result }) => {
   ask({ max_connections: 300 }, more);
   await w.run();
   w.change(w.cluster().spec);
@@ -138,7 +138,7 @@ test.each([
   expect(config()).toEqual({ "max-connections": 100, sql_mode: "ANSI" });
 });
 
-test("a controller that ended while it put back goes on with that, and still knows why", async () => {
+test("a restarted controller resumes the rollback and reports the original error", async () => {
   ask({ max_connections: 300 });
   await w.run();
   taken();

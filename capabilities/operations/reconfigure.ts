@@ -1,8 +1,8 @@
 /**
- * type reconfigure: the operation writes options into spec.config, follows them until mysqld runs with them
- * everywhere, and puts back what was there before when a mysqld refuses one, or when it takes too long. A
- * member that does not start with an option runs with the former ones and says so (configure.md), so a wrong
- * value costs one replica a restart.
+ * The reconfigure operation writes options to spec.config and waits until every mysqld runs with them. It
+ * restores the previous values if a mysqld rejects an option or the operation times out. A member that cannot
+ * start with an option falls back to the previous options and reports that (configure.md), so an invalid
+ * value costs one restart of one replica.
  */
 import { errorText } from "../../api/kinds/errorText";
 import { formatValue, spelledIn, type Config } from "../../api/plan/configChange";
@@ -26,21 +26,21 @@ import type { End, StepNow } from "./record";
 const WRITE = "set spec.config";
 const ONLINE = "set what goes online";
 const RESTART = "restart for the rest";
-/** On record only when it comes to that, with the reason. */
+/** This step is added only for a rollback. Its message holds the reason. */
 const PUT_BACK = "put spec.config back";
 
 type Former = Config[string] | null;
 
 interface WriteConfig {
   readonly do: "write";
-  /** null takes an option out. */
+  /** A null value removes the option. */
   readonly config: Readonly<Record<string, Former>>;
-  /** How the operation ends once the former values are back; absent = it writes those that were asked for. */
+  /** Set for a rollback: the outcome once the previous values are restored. */
   readonly end?: End;
 }
 
 interface Facts {
-  /** Who keeps the option that somebody has changed since, where that is a tool. */
+  /** The GitOps tool, if any, that manages an option which was overwritten during the operation. */
   readonly manager?: string;
 }
 type Known = Situation & Facts;
@@ -90,7 +90,7 @@ function next(situation: Known): Decision<WriteConfig> {
   return { steps: steps("Running", "Pending", "Pending"), effect };
 }
 
-/** A value is theirs who wrote it last. */
+/** The last writer wins, so an overwritten option is not reverted. */
 function overruled(situation: Known, option: string): Decision<WriteConfig> {
   const { manager } = situation;
   const now = present(situation)[option];
@@ -132,25 +132,25 @@ const textOf = (value: Former): string => (value === null ? "(default)" : String
 
 const present = ({ cluster }: Situation): Config => cluster.spec.config ?? {};
 
-/** What was asked for, each option as the spec spells it already. */
+/** Returns the requested options, using the spelling that the spec already has for each. */
 function wanted({ operation, cluster }: Situation): Config {
   return spelledIn(cluster.spec.config ?? {}, operation.spec.reconfigure?.config ?? {});
 }
 
-/** Whether the change was seen in the spec once. */
+/** Whether the change has ever been observed in the spec. */
 const isWritten = (situation: Situation): boolean => recorded(situation, WRITE)?.phase === "Succeeded";
 
-/** Options that the spec has otherwise than was asked for. */
+/** Lists the options whose value in the spec differs from the requested value. */
 function overwritten(situation: Situation): readonly string[] {
   const now = present(situation);
   return Object.entries(wanted(situation)).flatMap(([key, value]) => (now[key] === value ? [] : [key]));
 }
 
-/** By the record; null = it was not there. */
+/** Returns the recorded previous value, or null if the option was not set. */
 const formerOf = (situation: Situation, key: string): Former =>
   JSON.parse(beforeOf(situation, key) ?? "null") as Former;
 
-/** Only what still is as the operation wrote it, and was otherwise. */
+/** Includes only the options that the operation changed and that still have the value it wrote. */
 function takenBack(situation: Situation): WriteConfig["config"] {
   const now = present(situation);
   const ours = Object.entries(wanted(situation)).filter(([key, value]) => now[key] === value);
@@ -158,7 +158,7 @@ function takenBack(situation: Situation): WriteConfig["config"] {
   return Object.fromEntries(former.filter(([key, value]) => now[key] !== value));
 }
 
-/** The reason is on record before the spec is as it was: nobody could find it out afterwards. */
+/** Records the reason before the spec is reverted, because it cannot be determined afterwards. */
 function undone(situation: Situation, now: readonly StepNow[], end: End): Decision<WriteConfig> {
   const config = takenBack(situation);
   const options = Object.entries(config);
@@ -171,7 +171,7 @@ function undone(situation: Situation, now: readonly StepNow[], end: End): Decisi
   };
 }
 
-/** A controller ended in the midst of it. */
+/** Resumes a rollback that a controller restart interrupted. */
 function putBackAgain(situation: Situation, result: string): Decision<WriteConfig> {
   const { steps: now = [] } = situation.operation.status ?? {};
   const end = situation.operation.spec.cancel === true ? cancelled(result) : failed(result);
@@ -185,8 +185,8 @@ const putBackDone = (now: readonly StepNow[]): readonly StepNow[] =>
   now.map((step) => (step.name === PUT_BACK ? { ...step, phase: "Succeeded" } : step));
 
 /**
- * As a merge patch of these keys alone: nobody else's field becomes ours. Whoever writes the spec at this
- * moment goes first, and this run comes again.
+ * Merge-patches only these keys, so that the controller takes ownership of no other field. If the cluster is
+ * updated concurrently, the patch fails and the reconciliation is retried.
  */
 async function writeConfig(
   { kube, cluster }: Context,

@@ -1,6 +1,4 @@
-/**
- * The record of an act, MySQLOperation.status: how it begins, goes on and ends. Pure; time is an argument.
- */
+/** Builds MySQLOperation.status for each phase of an operation. Pure. */
 import { GOOD, setCondition, type Condition, type Reason } from "../../api/kinds/conditions";
 import { formatDuration, parseDurationMs } from "../../api/kinds/duration";
 import type { DefaultedMySQLOperationSpec } from "../../api/generated/mysqloperation";
@@ -19,39 +17,38 @@ export interface Operation extends MySQLOperation {
 export type RecordStatus = MySQLOperationStatus;
 export type RecordStep = NonNullable<RecordStatus["steps"]>[number];
 
-/** A step as a decision says it is; the record adds when it began and ended. */
+/** A step as a procedure reports it. Timestamps are added when it is stored. */
 export interface StepNow {
   readonly name: string;
   readonly phase: RecordStep["phase"];
   readonly message?: string;
 }
 
-/** How an act ended. */
 export interface End {
   readonly phase: "Succeeded" | "Failed" | "Cancelled";
-  /** Of condition Failed. */
+  /** The reason of the Failed condition. */
   readonly why?: "Refused" | "TimedOut" | "Cancelled" | "ClusterMissing" | "Error";
-  /** A sentence. */
+  /** The text of `status.result`, as complete sentences. */
   readonly result: string;
 }
 
 const MESSAGE_MAX = 1_000;
 const ENDED = ["Succeeded", "Failed", "Cancelled"];
 
-/** The object with the schema's defaults, and with the time that it really has. */
+/** Applies the schema's defaults and caps the timeout. */
 export function defaultedOperation(operation: MySQLOperation): Operation {
   const spec = withOperationDefaults(operation.spec);
   return { ...operation, spec: { ...spec, timeout: timeoutOf(spec) } };
 }
 
-/** Nothing will be done with it any more. */
 export function isEnded({ status }: Pick<MySQLOperation, "status">): boolean {
   return ENDED.includes(status?.phase ?? "");
 }
 
 /**
- * Whether its time is over: nothing is to happen hours after it was asked for. Who asked for a window has it
- * from the beginning on: until then the windows say when something may happen.
+ * The timeout counts from creation, so that an operation cannot run unexpectedly hours after it was
+ * requested. With `at: window` it counts from the start instead, because the windows decide when the
+ * operation may run.
  */
 export function isTimedOut({ metadata, spec, status }: Operation, now: Date): boolean {
   const start = spec.at === "window" ? status?.startTime : metadata.creationTimestamp;
@@ -59,19 +56,18 @@ export function isTimedOut({ metadata, spec, status }: Operation, now: Date): bo
   return now.getTime() - from >= parseDurationMs(spec.timeout);
 }
 
-/** Whether the record of an act that has ended is to be deleted. */
+/** Whether a finished operation has outlived its `ttl`. */
 export function isExpired({ spec, status }: Operation, now: Date): boolean {
   const ended = Date.parse(status?.completionTime ?? "");
   return !Number.isNaN(ended) && now.getTime() - ended >= parseDurationMs(spec.ttl);
 }
 
-/** Not yet begun. */
 export function queued({ metadata, status = {} }: Operation, waitsFor: string, now: Date): RecordStatus {
   const conditions = told(status, { reason: "Queued", message: `Waits for ${waitsFor}.` }, now);
   return { ...status, phase: "Queued", observedGeneration: metadata.generation, conditions };
 }
 
-/** Begun, with what was there before. Written before anything is done. */
+/** This status is stored before the operation changes anything. */
 export function begun(
   { metadata, status = {} }: Operation,
   {
@@ -84,7 +80,7 @@ export function begun(
   return withSteps({ ...next, observedGeneration: metadata.generation }, steps, { now });
 }
 
-/** Goes on. `waitsFor`: what the next step waits for; absent = it is being taken. */
+/** `waitsFor` is what the next step is waiting for. It is absent while the step is executing. */
 export function withSteps(
   status: RecordStatus,
   steps: readonly StepNow[],
@@ -97,7 +93,7 @@ export function withSteps(
   return { ...status, steps: dated, progress: `${done}/${dated.length}`, conditions };
 }
 
-/** Has ended. Steps that were under way failed with it; those that never began were skipped. */
+/** Running steps succeed or fail with the operation, and pending steps are skipped. */
 export function ended(status: RecordStatus, { phase, why = "Error", result }: End, now: Date): RecordStatus {
   const text = result.slice(0, 4_000);
   const isDone = phase === "Succeeded";
@@ -108,7 +104,7 @@ export function ended(status: RecordStatus, { phase, why = "Error", result }: En
   );
   const at = rfc3339(now);
   const start = status.startTime ?? at;
-  // Its start is known to the second.
+  // The start time has a resolution of one second.
   const seconds = Math.max(1, Math.round((now.getTime() - Date.parse(start)) / 1_000));
   const complete = { type: "Complete", status: isDone ? "True" : "False", message: text } as const;
   const failed = { type: "Failed", status: isDone ? "False" : "True", message: text } as const;

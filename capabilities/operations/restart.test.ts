@@ -1,4 +1,4 @@
-/** type restart: whole runs of the controller, through the rolling restart. */
+/** Tests the restart operation and its rolling restart through full reconciliations. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { decideRollout } from "../rollout/decide";
 import { member, sample } from "../../testkit/controller/fakes";
@@ -16,13 +16,13 @@ beforeEach(async () => {
 
 const gone = () => w.deleted("Pod").map((call) => call.replace("delete Pod retail/", ""));
 
-/** Runs until the pod that was taken is back. */
+/** Reconciles once and re-creates any deleted pod. */
 async function next(): Promise<void> {
   await w.run();
   w.kubernetes();
 }
 
-test("all: replicas first, each awaited, then leadership, then the former primary", async () => {
+test("restarts the replicas one at a time, switches over, and then restarts the former primary", async () => {
   w.ask("act", { type: "restart" });
   await next();
   expect(gone()).toEqual(["shop-2-0"]);
@@ -51,7 +51,7 @@ test("all: replicas first, each awaited, then leadership, then the former primar
   expect(w.cluster().status?.phase).toBe("Ready");
 });
 
-test("a controller that starts anew in the midst goes on, and restarts nothing twice", async () => {
+test("a restart resumes after a controller restart and restarts no pod twice", async () => {
   w.ask("act", { type: "restart" });
   await next();
   w.startAnew();
@@ -63,7 +63,7 @@ test("a controller that starts anew in the midst goes on, and restarts nothing t
   expect(gone()).toEqual(["shop-2-0", "shop-1-0"]);
 });
 
-test("only those that are named; one at a time; the cluster's own columns say what it waits for", async () => {
+test("restarts only the named instances and reports what it is waiting for", async () => {
   w.ask("act", { type: "restart", restart: { instances: ["shop-1"] } });
   await w.run();
   expect(gone()).toEqual(["shop-1-0"]);
@@ -75,7 +75,7 @@ test("only those that are named; one at a time; the cluster's own columns say wh
   expect(gone()).toHaveLength(1);
 });
 
-test("a pod that was replaced by somebody else meanwhile has been restarted", async () => {
+test("a pod that another client replaced counts as restarted", async () => {
   w.ask("act", { type: "restart", restart: { instances: ["shop-2", "shop-1"] } });
   await w.run();
   w.kube.objects.delete("Pod retail/shop-1-0");
@@ -86,7 +86,7 @@ test("a pod that was replaced by somebody else meanwhile has been restarted", as
   expect(w.status("act").phase).toBe("Succeeded");
 });
 
-test("cancelled in the midst: what is restarted is, the rest is left alone", async () => {
+test("a cancelled restart skips the remaining instances", async () => {
   w.ask("act", { type: "restart" });
   await next();
   w.cancel("act");
@@ -99,7 +99,7 @@ test("cancelled in the midst: what is restarted is, the rest is left alone", asy
   });
 });
 
-test("its time is over: failed with what it waited for, nothing more is restarted", async () => {
+test("a restart that times out reports what it was waiting for and restarts nothing more", async () => {
   w.ask("act", { type: "restart", timeout: "10m" });
   await w.run();
   w.nowMs += 600_000;
@@ -114,7 +114,7 @@ test("its time is over: failed with what it waited for, nothing more is restarte
   expect(gone()).toEqual(["shop-2-0"]);
 });
 
-test("with update.strategy onDelete the act restarts all the same", async () => {
+test("a restart operation also runs when update.strategy is onDelete", async () => {
   w.change({ update: { strategy: "onDelete" } });
   w.serve(["shop-0", "shop-1", "shop-2"]);
   w.ask("act", { type: "restart", restart: { instances: ["shop-2"] } });
@@ -122,7 +122,7 @@ test("with update.strategy onDelete the act restarts all the same", async () => 
   expect(gone()).toEqual(["shop-2-0"]);
 });
 
-describe("a restart that need not wait for the others", () => {
+describe("a requested restart in a degraded cluster", () => {
   const voters = ["shop-0.1", "shop-1.1", "shop-2.1"];
   const configuration = { term: 1, version: 1, voters, witnesses: [], k: 1 };
   const quorum = { voters: 3, needed: 2, alive: 3 };
@@ -146,12 +146,12 @@ describe("a restart that need not wait for the others", () => {
   const decide = (...wanted: ObservedInstance[]) =>
     decideRollout({ members: membersFrom(sample(), wanted), strategy: "rolling" });
 
-  test("of one that does not serve itself", () => {
+  test("proceeds if the target is the instance that is not ready", () => {
     const step = decide(one("shop-0"), one("shop-1"), one("shop-2", { ready: false, force: false }));
     expect(step).toMatchObject({ do: "restart", instance: { name: "shop-2" } });
   });
 
-  test("not while its vote is the one that is needed", () => {
+  test("waits while the target is needed for quorum", () => {
     const short = member("shop-0", {
       role: "primary",
       configuration,
@@ -163,7 +163,7 @@ describe("a restart that need not wait for the others", () => {
     expect(step.do).toBe("wait");
   });
 
-  test("another does not serve: it waits, but for a forced one that a majority can spare", () => {
+  test("waits for another unready instance, unless it is forced and quorum is kept", () => {
     const ill = one("shop-2", { ready: false });
     expect(decide(one("shop-0"), one("shop-1", { force: false }), ill).do).toBe("wait");
     const forced = decide(one("shop-0"), one("shop-1", { force: true }), ill);

@@ -1,6 +1,6 @@
 /**
- * type restart: pods are restarted by the rolling restart itself (rollout/), in its order and with its care.
- * Which pods, is on record by their UIDs: one that was replaced for whatever reason has been restarted.
+ * The restart operation delegates to the rolling restart (rollout/), which provides the order and the safety
+ * checks. The pods are recorded by UID, so a pod that is replaced for any reason counts as restarted.
  */
 import { restartSteps } from "../../api/plan/rollout";
 import {
@@ -17,7 +17,7 @@ import type { StepNow } from "./record";
 import type { ObservedInstance } from "../cluster/instance";
 
 const SWITCHOVER = "switchover";
-/** Key of what was there before; the others are instances, with the UIDs of their pods. */
+/** A key in `status.before`. The other keys are instance names, with pod UIDs as values. */
 const PRIMARY = "primary";
 const stepOf = (name: string): string => `restart ${name}`;
 
@@ -33,7 +33,7 @@ export const restart: Procedure<object, never> = {
     return { steps, before: { ...Object.fromEntries(uids), ...(leader && { [PRIMARY]: leader.name }) } };
   },
   next: decide,
-  isWhole: () => true, // A pod that was taken comes back by itself.
+  isWhole: () => true, // Kubernetes re-creates a deleted pod.
   cancel(situation) {
     const { steps } = decide(situation);
     const done = steps.filter(({ name, phase }) => name !== SWITCHOVER && phase === "Succeeded").length;
@@ -45,7 +45,7 @@ export const restart: Procedure<object, never> = {
   },
 };
 
-/** Named or all, as they are now. */
+/** Returns the instances that the operation names, or all instances if it names none. */
 function targetsOf({ operation, members }: Situation): readonly ObservedInstance[] {
   const names = operation.spec.restart?.instances;
   return members.all.filter(({ name }) => names === undefined || names.includes(name));
@@ -102,7 +102,7 @@ function stateOf(
   return why === undefined ? { phase: "Succeeded" } : { phase: "Running", message: why };
 }
 
-/** A failover may have done it, and then none is needed. */
+/** A failover also completes this step, because it makes the switchover unnecessary. */
 function switchoverPhase(situation: Situation, isDone: boolean): StepNow["phase"] {
   const from = beforeOf(situation, PRIMARY);
   const { leader } = situation.members;

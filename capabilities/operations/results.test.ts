@@ -1,4 +1,4 @@
-/** The result of an operation claims only what was observed. Whole runs of the controller. */
+/** Tests that the result of an operation claims only what was observed. */
 import { beforeEach, expect, test } from "vitest";
 import type { VerifyReport } from "../../api/wire/verification";
 import { VOTERS } from "../../testkit/controller/playedCluster";
@@ -50,7 +50,7 @@ test("reconfigure names an instance that has not confirmed the change", async ()
   expect(w.status("act").result).toMatch(/Not confirmed on shop-2, which did not answer\.$/);
 });
 
-test("unfence does not claim that a removed instance serves", async () => {
+test("unfence does not claim that a removed instance is ready", async () => {
   await w.ready();
   w.ask("act", { type: "unfence", unfence: { instances: ["shop-2", "shop-3"] } });
   await w.run();

@@ -1,6 +1,6 @@
 /**
- * type rotate, what: passwords: whole runs of the controller; that a password is new is the accounts' part
- * (accounts.test.ts).
+ * Tests password rotation through full reconciliations. The generation of the new passwords is tested with
+ * the accounts (accounts.test.ts).
  */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLUser, MySQLUserSpec } from "../../api/kinds/mysqluser";
@@ -32,13 +32,13 @@ const find = (name: string): MySQLUser => w.kube.find<MySQLUser>(`MySQLUser reta
 const askedAt = (name: string): string | undefined =>
   find(name).metadata.annotations?.["porpoise.dev/rotate"];
 
-/** The accounts' part. */
+/** Simulates the accounts reconciler changing the password. */
 function renew(name: string): void {
   const found = find(name);
   w.kube.put({ ...found, status: { passwordChangedAt: askedAt(name) } } as MySQLUser);
 }
 
-test("each generated password is asked for once; done when all are new", async () => {
+test("requests each generated password once and succeeds when all have changed", async () => {
   w.ask("act", { type: "rotate", rotate: { what: "passwords" } });
   await w.run();
   await w.run();
@@ -58,7 +58,7 @@ test("each generated password is asked for once; done when all are new", async (
   expect(askedAt("api")).toBe(asked);
 });
 
-test("with discard: manual the accounts' part is told to keep the former ones; the next rotation is an ordinary one", async () => {
+test("discard: manual keeps the previous passwords and does not affect the next rotation", async () => {
   const kept = (): string | undefined => find("api").metadata.annotations?.["porpoise.dev/discard"];
   w.ask("kept", { type: "rotate", rotate: { what: "passwords", accounts: ["api"], discard: "manual" } });
   await w.run();
@@ -73,7 +73,7 @@ test("with discard: manual the accounts' part is told to keep the former ones; t
   expect(kept()).toBeUndefined();
 });
 
-test("some alone, by their names in MySQL; one that nobody makes a password for is named", async () => {
+test("rotates only the named accounts, and fails for accounts without a generated password", async () => {
   w.ask("one", { type: "rotate", rotate: { what: "passwords", accounts: ["web"] } });
   await w.run();
   expect([askedAt("api"), askedAt("web")]).toEqual([undefined, expect.any(String)]);

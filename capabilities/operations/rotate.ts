@@ -1,4 +1,4 @@
-/** type rotate: each `what` is carried out in a way of its own. */
+/** The rotate operation delegates to one procedure for each value of `rotate.what`. */
 import type { Procedure, Situation } from "./decision";
 import { rotateCertificates } from "./rotateCertificates";
 import { rotateKeys } from "./rotateKeys";

@@ -1,6 +1,6 @@
 /**
- * type rotate, what: certificates or ca. Secret `<c>-ca` is asked for new ones, by an annotation;
- * capabilities/tls does the rest. Done when all members have taken them up.
+ * Rotates the certificates or the CA. The operation annotates the Secret `<cluster>-ca`, and capabilities/tls
+ * does the rotation. It succeeds when all members have loaded the new certificates.
  */
 import { rfc3339 } from "../../kube/time";
 import {
@@ -18,7 +18,7 @@ import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 
 interface Facts {
-  /** How the cluster's own CA stands; absent = no instance has answered. */
+  /** The rotation state of the cluster's CA. Absent if no instance has responded. */
   readonly certificates?: Observed["rotation"];
 }
 
@@ -28,7 +28,7 @@ interface RenewCertificates {
   readonly asked: string;
 }
 
-/** Key of what was there before. */
+/** A key in `status.before`. */
 const ASKED = "asked";
 
 const whatOf = ({ operation }: Situation): "ca" | "certificates" =>
