@@ -18,7 +18,7 @@ test("the older of two operations runs first, and the other reports what it is w
   w.ask("a-second", { type: "switchover" });
   await w.run();
   expect([phase("b-first"), phase("a-second")]).toEqual(["Running", "Queued"]);
-  expect(w.waits("a-second")).toBe("Waits for MySQLOperation b-first to end.");
+  expect(w.waits("a-second")).toBe("Waits for MySQLOperation b-first to finish.");
   expect(w.events("Queued")).toHaveLength(1);
   w.lead("shop-1", 2);
   await w.run();
@@ -65,7 +65,10 @@ test("an operation that is cancelled in the queue never starts", async () => {
   await w.run();
   w.cancel("second");
   await w.run();
-  expect(w.status("second")).toMatchObject({ phase: "Cancelled", result: "Cancelled before it began." });
+  expect(w.status("second")).toMatchObject({
+    phase: "Cancelled",
+    result: "Cancelled before the operation started.",
+  });
   expect(w.status("second").conditions?.[1]).toMatchObject({ status: "True", reason: "Cancelled" });
 });
 
@@ -108,7 +111,7 @@ describe("a running operation on a paused cluster", () => {
     await w.run();
     expect(w.status("act")).toMatchObject({
       phase: "Cancelled",
-      result: "Cancelled: 0 of 4 steps were done, the others are left as they are.",
+      result: "Cancelled after completing 0 of 4 steps.",
     });
   });
 
@@ -185,9 +188,7 @@ describe("a running operation on a paused cluster", () => {
     }
     await w.run();
     for (const type of Object.keys(wholes)) expect(phase(type), type).toBe("Cancelled");
-    expect(w.status("rebuild").result).toBe(
-      "Cancelled: 2 of 4 steps were done, the others are left as they are.",
-    );
+    expect(w.status("rebuild").result).toBe("Cancelled after completing 2 of 4 steps.");
   });
 });
 
@@ -199,7 +200,7 @@ test("an operation waits for a missing cluster and fails when its cluster is bei
   expect(w.waits("act")).toBe("Waits for cluster shop, which does not exist.");
   w.kube.put({ ...shop, metadata: { ...shop.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
   await w.run();
-  expect(w.status("act")).toMatchObject({ phase: "Failed", result: "Cluster shop is deleted." });
+  expect(w.status("act")).toMatchObject({ phase: "Failed", result: "Cluster shop is being deleted." });
 });
 
 test("a finished operation is deleted after its ttl, with an event that records the result", async () => {
@@ -213,7 +214,9 @@ test("a finished operation is deleted after its ttl, with an event that records 
   w.nowMs += 1_000;
   await w.sweep();
   expect(w.act("act")).toBeUndefined();
-  expect(w.events("Expired")[0]).toMatch(/^Deleted 10m after its end: shop-0 -> shop-1/);
+  expect(w.events("Expired")[0]).toMatch(
+    /^Deleted the operation because its ttl of 10m expired\. Result: Switched over from shop-0 to shop-1/,
+  );
 });
 
 test("a cluster without operations makes no MySQLOperation API calls", async () => {

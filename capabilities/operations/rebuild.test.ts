@@ -31,7 +31,7 @@ function comeBack(name: string): void {
     memberId: `${name}.2`,
     ready: false,
     mysqld: "cloning",
-    phase: "takes a clone",
+    phase: "cloning",
   });
 }
 
@@ -62,7 +62,7 @@ test("rebuild deletes the volume and the pod, and succeeds when the new member i
   comeBack("shop-2");
   await w.run();
   expect(w.steps("act")).toEqual(["empty shop-2 Succeeded", "clone shop-2 Running"]);
-  expect(w.waits("act")).toBe("Waits for shop-2: takes a clone.");
+  expect(w.waits("act")).toBe("Waits for shop-2 to become ready (cloning).");
   join("shop-2");
   await w.run();
   expect(w.status("act")).toMatchObject({
@@ -116,7 +116,7 @@ test("rebuild fails if the instance has become the primary", async () => {
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
-    result: "shop-0 is the primary: switch over first.",
+    result: "shop-0 cannot be rebuilt because it is the primary. Switch over first.",
   });
   expect(removed()).toEqual([]);
 });
@@ -126,7 +126,7 @@ test("rebuilding an instance with errant transactions requires acceptLoss", asyn
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
   expect(w.status("act").result).toBe(
-    "shop-2 holds u:7, which nobody else has: save it, or set acceptLoss: true.",
+    "shop-2 has errant transactions (u:7) that exist on no other instance. Save any data that you need, then set acceptLoss: true.",
   );
   w.ask("sure", { type: "rebuild", rebuild: { instances: ["shop-2"], acceptLoss: true } });
   await w.run();
@@ -147,7 +147,7 @@ test("rebuild waits for the other instances to become ready", async () => {
   w.agents.members.set("shop-1", { ...w.agents.members.get("shop-1")!, ready: false, phase: "is slow" });
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
-  expect(w.waits("act")).toBe("Waits for shop-1: is slow.");
+  expect(w.waits("act")).toBe("Waits for shop-1 to become ready (is slow).");
   expect(removed()).toEqual([]);
 });
 
@@ -189,7 +189,9 @@ test("rebuild explains how to delete a pod that is stuck terminating on a lost n
   claim("shop-2", "old");
   w.kube.put(terminating);
   await w.run();
-  expect(w.waits("act")).toContain("if that node is lost: kubectl delete pod shop-2-0 --force");
+  expect(w.waits("act")).toContain(
+    "if its node is permanently lost, run: kubectl delete pod shop-2-0 --force",
+  );
 });
 
 test("a cancelled rebuild finishes the current instance and skips the others", async () => {
@@ -203,7 +205,7 @@ test("a cancelled rebuild finishes the current instance and skips the others", a
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Cancelled",
-    result: "Cancelled: 1 of 2 were rebuilt, the others are left as they are.",
+    result: "Cancelled after rebuilding 1 of 2 instances.",
   });
   expect(removed()).toHaveLength(2);
 });

@@ -57,7 +57,9 @@ export const rebuild: Procedure<RebuildFacts, EmptyVolume> = {
     const { exchange: { name = "", keptOn = "" } = {} } = situation;
     // The volume that holds the data from before an in-place restore must not be deleted.
     if (names.includes(keptOn))
-      return { waitsFor: `MySQLRestore ${name} to be concluded: ${keptOn} keeps the data from before` };
+      return {
+        waitsFor: `MySQLRestore ${name} to be concluded (${keptOn} holds the data from before the restore)`,
+      };
     const pending = (name: string): StepNow => ({ name, phase: "Pending" });
     return {
       steps: names.flatMap((name) => [pending(emptyStep(name)), pending(copyStep(situation, name))]),
@@ -75,9 +77,7 @@ export const rebuild: Procedure<RebuildFacts, EmptyVolume> = {
     // An instance whose volume is already deleted is unusable until its rebuild finishes.
     if (stages.some(({ at }) => at === "emptying" || at === "cloning")) return decide(situation, true);
     const done = stages.filter(({ at }) => at === "done").length;
-    const end = cancelled(
-      `Cancelled: ${done} of ${stages.length} were rebuilt, the others are left as they are.`,
-    );
+    const end = cancelled(`Cancelled after rebuilding ${done} of ${formatCount(stages.length, "instance")}.`);
     return { steps: stepsOf(situation), end };
   },
   act: (context, _, effect) => emptyVolume(context, effect),
@@ -98,7 +98,7 @@ function decide(situation: RebuildSituation, onlyFinish = false): Decision<Empty
   if (!instance)
     return { steps, end: failed(`${current} is not an instance of ${situation.cluster.metadata.name}.`) };
   if (stage.at === "emptying") return goOn(situation, instance, steps);
-  if (onlyFinish) return { steps, waitsFor: "its end" };
+  if (onlyFinish) return { steps, waitsFor: "the current rebuild to finish" };
   return beginOne(situation, instance, steps);
 }
 
@@ -106,10 +106,10 @@ function resultOf(situation: RebuildSituation, names: readonly string[]): string
   const filled = names.filter((name) => situation.claims.get(name)?.filled === true);
   if (!isFromBackup(situation) || filled.length === 0)
     return `Rebuilt ${names.join(", ")} from the other members' data.`;
-  const each = filled.map((name) => `${name} from ${beforeOf(situation, BACKUP(name)) ?? "a backup"}`);
+  const each = filled.map((name) => `${name} from backup ${beforeOf(situation, BACKUP(name)) ?? "data"}`);
   const others = names.filter((name) => !filled.includes(name));
-  const copied = others.length === 0 ? "" : `; ${others.join(", ")} from the other members' data`;
-  return `Rebuilt ${each.join(", ")} and what came since${copied}.`;
+  const copied = others.length === 0 ? "" : `, and ${others.join(", ")} from the other members' data`;
+  return `Rebuilt ${each.join(", ")} and the primary's binary logs${copied}.`;
 }
 
 /**
@@ -125,11 +125,11 @@ function goOn(
   const pod = beforeOf(situation, POD(name));
   if (instance.pod?.uid === pod && instance.pod?.terminating === false) {
     const refused = refusal(situation, instance)?.replace(/\.$/, "");
-    const waitsFor = refused === undefined ? waits(situation, instance) : `a person: ${refused}`;
+    const waitsFor = refused === undefined ? waits(situation, instance) : `manual intervention: ${refused}`;
     if (waitsFor !== undefined) return { steps, waitsFor };
   }
   const claim = beforeOf(situation, VOLUME(name)) ?? "";
-  const waitsFor = podWait(instance, pod) ?? `Kubernetes to give ${name} an empty volume`;
+  const waitsFor = podWait(instance, pod) ?? `Kubernetes to create an empty volume for ${name}`;
   const fillFrom = beforeOf(situation, BACKUP(name));
   const more = { ...(pod !== undefined && { pod }), ...(fillFrom !== undefined && { fillFrom }) };
   return { steps, waitsFor, effect: { do: "empty", instance, claim, ...more } };
@@ -147,7 +147,7 @@ function beginOne(
   const waitsFor = waits(situation, instance);
   if (waitsFor !== undefined) return { steps, waitsFor };
   const claim = situation.claims.get(name)?.uid;
-  if (claim === undefined) return { steps, waitsFor: `Kubernetes to have a volume of ${name}` };
+  if (claim === undefined) return { steps, waitsFor: `the PersistentVolumeClaim of ${name} to be created` };
   const { backup } = situation;
   if (backup && "refused" in backup) return { steps, end: failed(backup.refused, "Refused") };
   return emptyOne(instance, { steps, claim, ...(backup && { fillFrom: backup.name }) });
@@ -182,19 +182,21 @@ function refusal(
   instance: ObservedInstance,
 ): string | undefined {
   const { name, kind, member } = instance;
-  if (kind === "witness") return `${name} is a witness: it holds no data.`;
+  if (kind === "witness") return `${name} cannot be rebuilt because it is a witness and holds no data.`;
   if (isStopped(cluster))
-    return `${cluster.metadata.name} is stopped: nobody is there to be cloned. Start it first.`;
-  if (members.leader?.name === name) return `${name} is the primary: switch over first.`;
+    return `${cluster.metadata.name} is stopped, so there is no instance to clone. Start the cluster first.`;
+  if (members.leader?.name === name)
+    return `${name} cannot be rebuilt because it is the primary. Switch over first.`;
   const copies = instances.filter(
     (one) => one.kind !== "witness" && one.name !== name && one.member?.ready === true,
   );
-  if (copies.length === 0) return `${name} is the last good copy: repair another first.`;
+  if (copies.length === 0)
+    return `${name} may hold the last good copy of the data. Repair another instance first.`;
   if (!instance.volumeDeleted && copies.every(({ volumeDeleted }) => volumeDeleted))
-    return `${name} has the only volume that is not deleted: wait until StorageHealthy is True.`;
+    return `${name} has the only volume that is not marked for deletion. Wait until StorageHealthy is True.`;
   const errant = member?.errant ?? "";
   if (errant !== "" && operation.spec.rebuild?.acceptLoss !== true)
-    return `${name} holds ${errant}, which nobody else has: save it, or set acceptLoss: true.`;
+    return `${name} has errant transactions (${errant}) that exist on no other instance. Save any data that you need, then set acceptLoss: true.`;
   return undefined;
 }
 
@@ -204,7 +206,8 @@ function waits(situation: Situation, instance: ObservedInstance): string | undef
   if (busy !== undefined) return busy;
   if (settling !== undefined) return settling;
   if (isBlocked(instance)) return instance.target?.blockedBy;
-  if (isRolling(situation) && lacks(instance, situation) === undefined) return "the rolling restart to end";
+  if (isRolling(situation) && lacks(instance, situation) === undefined)
+    return "the rolling restart to finish";
   if (!members.mayLose(instance)) return `a majority of the voters without ${instance.name}`;
   if (operation.spec.force) return undefined;
   const others = members.all.filter((one) => one.name !== instance.name && isAwaited(one));
@@ -226,7 +229,8 @@ function stageOf(situation: RebuildSituation, name: string): Stage {
   // If the claim is recorded but not deleted, the controller exited before deleting it, or the status was
   // forged.
   if (present?.uid === claim) return { at: present.going ? "emptying" : "waiting" };
-  const why = situation.filling?.[name]?.replace(/\.$/, "") ?? lacksAsNew(situation, name);
+  const progress = situation.filling?.[name]?.replace(/\.$/, "");
+  const why = progress === undefined ? lacksAsNew(situation, name) : `the volume of ${name}: ${progress}`;
   return why === undefined ? { at: "done" } : { at: "cloning", why };
 }
 
@@ -239,7 +243,7 @@ function lacksAsNew(situation: RebuildSituation, name: string): string | undefin
   if (!leader) return "a primary";
   const why = lacks(instance, situation);
   if (why !== undefined) return why;
-  return countsOn(old) ? `${leader.name} to let go of what ${name} was` : undefined;
+  return countsOn(old) ? `${leader.name} to remove the old member ID of ${name} from the cluster` : undefined;
 }
 
 function stepsOf(situation: RebuildSituation): readonly StepNow[] {
@@ -257,7 +261,7 @@ function stepsOf(situation: RebuildSituation): readonly StepNow[] {
       {
         name: copyStep(situation, name),
         phase: clone[stage.at],
-        ...(stage.at === "cloning" && { message: stage.why }),
+        ...(stage.at === "cloning" && { message: `Waiting for ${stage.why}.` }),
       },
     ];
   });
@@ -267,5 +271,5 @@ function stepsOf(situation: RebuildSituation): readonly StepNow[] {
 function podWait({ name, pod }: ObservedInstance, uid: string | undefined): string | undefined {
   if (!pod?.terminating || pod.uid !== uid) return undefined;
   const node = pod.node === undefined ? "" : ` on ${pod.node}`;
-  return `pod ${name}-0${node} to end; if that node is lost: kubectl delete pod ${name}-0 --force`;
+  return `pod ${name}-0${node} to terminate (if its node is permanently lost, run: kubectl delete pod ${name}-0 --force)`;
 }

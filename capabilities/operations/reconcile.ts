@@ -32,7 +32,7 @@ export async function reconcileOperations(context: Context, known: Operations): 
   const { metadata } = context.cluster;
   for (const operation of waiting) {
     if (operation === first) continue;
-    const why = windowOf(operation) ?? `MySQLOperation ${first?.metadata.name} to end`;
+    const why = windowOf(operation) ?? `MySQLOperation ${first?.metadata.name} to finish`;
     await queue(store, await ownRecord(store, operation, metadata), why);
   }
   if (!first) return {};
@@ -41,7 +41,7 @@ export async function reconcileOperations(context: Context, known: Operations): 
   const { end, onRecord = active } = decision ?? {};
   const { instances = [] } = context.observed;
   const isNamed = ({ name: instance }: ObservedInstance) => decision?.restart?.includes(instance) === true;
-  const why = `asked for by MySQLOperation ${active.metadata.name}`;
+  const why = `requested by MySQLOperation ${active.metadata.name}`;
   const request = { why, force: active.spec.force };
   return {
     ...agentRenewal(decision),
@@ -66,10 +66,8 @@ const underway = ({ handsOver, settling }: Decision): Pick<Decision, "handsOver"
 });
 
 async function queue(store: OperationStore, operation: Operation, why: string): Promise<void> {
-  const { timeout, cancel } = operation.spec;
-  if (cancel === true) return close(store, operation, cancelled("Cancelled before it began."));
-  if (isTimedOut(operation, store.now))
-    return close(store, operation, failed(`Not begun within ${timeout}: waited for ${why}.`, "TimedOut"));
+  if (operation.spec.cancel === true) return close(store, operation, CANCELLED_BEFORE_START);
+  if (isTimedOut(operation, store.now)) return close(store, operation, buildTimeoutOutcome(operation, why));
   return keepQueued(store, operation, why);
 }
 
@@ -90,7 +88,11 @@ async function carryOn(work: Work, operation: Operation): Promise<Outcome | unde
   const { type } = operation.spec;
   const procedure = known.procedures[type];
   if (!procedure) {
-    await close(store, operation, failed(`spec.type: not supported yet; got ${type}.`, "Refused"));
+    await close(
+      store,
+      operation,
+      failed(`spec.type: is not supported in this release; got ${type}.`, "Refused"),
+    );
     return undefined;
   }
   // Checked at every step, because trust may be withdrawn and a tenant can forge its operation's status.
@@ -113,19 +115,18 @@ async function ensureBegun(
 ): Promise<Operation | undefined> {
   const { operation, now } = situation;
   if (operation.status?.phase === "Running") return operation;
-  const { cancel, timeout } = operation.spec;
+  const { cancel } = operation.spec;
   const end = (reason: End): Promise<undefined> => close(store, operation, reason).then(() => undefined);
-  if (cancel === true) return end(cancelled("Cancelled before it began."));
+  if (cancel === true) return end(CANCELLED_BEFORE_START);
   const refused = formatDenial(known.rules(operation, cluster));
   if (refused !== undefined) return end(failed(refused, "Refused"));
   const { exchange } = observed;
   // Pods must not be disrupted while an in-place restore swaps the data.
   const beginning = exchange?.closed
-    ? { waitsFor: `MySQLRestore ${exchange.name} to exchange the data` }
+    ? { waitsFor: `MySQLRestore ${exchange.name} to swap in the restored data` }
     : procedure.begin(situation);
   if (!("waitsFor" in beginning)) return writeRecord(store, operation, begun(operation, beginning, now));
-  if (isTimedOut(operation, now))
-    return end(failed(`Not begun within ${timeout}: waited for ${beginning.waitsFor}.`, "TimedOut"));
+  if (isTimedOut(operation, now)) return end(buildTimeoutOutcome(operation, beginning.waitsFor));
   await keepQueued(store, operation, beginning.waitsFor);
   return undefined;
 }
@@ -166,8 +167,7 @@ function decide(how: Procedure, situation: Situation): Decision {
   }
   const decision = operation.spec.cancel === true ? how.cancel(situation) : how.next(situation);
   if (decision.end || !isTimedOut(operation, now)) return decision;
-  const what = decision.waitsFor === undefined ? "" : `: waited for ${decision.waitsFor}`;
-  const end = failed(`Not done within ${operation.spec.timeout}${what}.`, "TimedOut");
+  const end = buildTimeoutOutcome(operation, decision.waitsFor);
   return { steps: decision.steps, end, ...how.giveUp?.(situation, end) };
 }
 

@@ -39,7 +39,7 @@ async function hold(
   if (!store) return undefined;
   const { cluster, waitsFor } = held;
   if (waitsFor === undefined) {
-    await failOperations(store, `Cluster ${cluster?.metadata.name ?? ""} is deleted.`);
+    await failOperations(store, `Cluster ${cluster?.metadata.name ?? ""} is being deleted.`);
     return undefined;
   }
   const waiting = await (cluster ? holdOperations : holdOrphans)({ ...store, procedures }, waitsFor);
@@ -63,7 +63,12 @@ export function sweepOperations(
       await store.kube.delete(refOf(operation), operation.metadata.uid);
       const { ttl } = defaultedOperation(operation).spec;
       const result = operation.status?.result ?? "";
-      await recordEvent(store, operation, "Expired", `Deleted ${ttl} after its end: ${result}`);
+      await recordEvent(
+        store,
+        operation,
+        "Expired",
+        `Deleted the operation because its ttl of ${ttl} expired. Result: ${result}`,
+      );
     },
     refuse: (store: OperationStore, operation: Operation, problem: Problem) =>
       close(store, defaultedOperation(operation), failed(formatProblem(problem), "Refused")),

@@ -39,12 +39,12 @@ test("reconfigure applies a dynamic option online and keeps its spelling in the 
   expect(w.status("tune").before).toEqual({ "max-connections": "100" });
   w.change(w.cluster().spec);
   await w.run();
-  expect(w.waits("tune")).toBe("Waits for shop-0 to set them.");
+  expect(w.waits("tune")).toBe("Waits for shop-0 to apply the options.");
   w.serve(VOTERS);
   await w.run();
   expect(w.status("tune")).toMatchObject({
     phase: "Succeeded",
-    result: "In force without a restart: max-connections 100 -> 300.",
+    result: "Applied without a restart: max-connections 100 -> 300.",
   });
   expect(w.steps("tune")).toEqual([
     "set spec.config Succeeded",
@@ -62,7 +62,7 @@ test("reconfigure rolls back and reports the error when mysqld rejects an option
   expect(w.status("tune")).toMatchObject({
     phase: "Failed",
     result:
-      "mysqld of shop-0 refuses wait_timeout: Incorrect argument type. Put back: max-connections 100, wait_timeout (default).",
+      "mysqld on shop-0 rejected wait_timeout: Incorrect argument type. Reverted max-connections to 100, wait_timeout to (default).",
   });
   expect(w.steps("tune").at(-1)).toBe("put spec.config back Succeeded");
 });
@@ -77,7 +77,7 @@ test("reconfigure applies a static option with a rolling restart", async () => {
   await restartAll();
   expect(w.status("tune")).toMatchObject({
     phase: "Succeeded",
-    result: "In force after a rolling restart: innodb_page_cleaners (default) -> 2.",
+    result: "Applied with a rolling restart: innodb_page_cleaners (default) -> 2.",
   });
 });
 
@@ -95,7 +95,7 @@ test("reconfigure restarts no other instance when the first replica cannot start
   await w.run();
   expect(w.status("tune")).toMatchObject({
     phase: "Failed",
-    result: `mysqld of ${name} refuses innodb_page_cleaners: mysqld ended: no such thing. Put back: innodb_page_cleaners (default).`,
+    result: `mysqld on ${name} rejected innodb_page_cleaners: mysqld ended: no such thing. Reverted innodb_page_cleaners to (default).`,
   });
   expect(config()).not.toHaveProperty("innodb_page_cleaners");
   expect(w.deleted("Pod")).toHaveLength(1);
@@ -114,18 +114,18 @@ test("reconfigure keeps a value that a GitOps tool wrote later, and names the to
   w.kube.put({ ...stored, metadata, spec: { config: { ...config(), "max-connections": 120 } } } as never);
   await w.run();
   expect(w.status("tune").result).toBe(
-    "argocd set spec.config.max-connections to 120 meanwhile. Change it there. Put back: wait_timeout (default).",
+    "argocd set spec.config.max-connections to 120 during the operation. Make the change through argocd instead. Reverted wait_timeout to (default).",
   );
   expect(config()).toEqual({ "max-connections": 120, sql_mode: "ANSI" });
 });
 
 test.each([
-  { name: "cancelled", more: {}, end: () => w.cancel("tune"), result: /^Cancelled\. Put back: / },
+  { name: "cancelled", more: {}, end: () => w.cancel("tune"), result: /^Cancelled\. Reverted / },
   {
-    name: "too late",
+    name: "timed out",
     more: { timeout: "5m" },
     end: () => void (w.nowMs += 300_000),
-    result: /^Not done within 5m: waited for .* Put back: /,
+    result: /^Not done within 5m: waited for .* Reverted /,
   },
 ])("a reconfigure that ends as $name restores the previous values", async ({ more, end, result }) => {
   ask({ max_connections: 300 }, more);
@@ -155,7 +155,7 @@ test("a restarted controller resumes the rollback and reports the original error
   await w.sweep();
   await w.run();
   expect(w.status("tune").result).toMatch(
-    /refuses max_connections: too many\. Put back: max-connections 100/,
+    /rejected max_connections: too many\. Reverted max-connections to 100/,
   );
   expect(config()).toMatchObject({ "max-connections": 100 });
 });

@@ -55,7 +55,10 @@ const steps = (write: Phase, online: Phase, restart: Phase): readonly StepNow[] 
 export const reconfigure: Procedure<Facts, WriteConfig> = {
   async read(context, situation) {
     const option = isWritten(situation) ? overwritten(situation)[0] : undefined;
-    const manager = option && (await managerOf(context, `spec.config.${option}`));
+    if (option === undefined) return {};
+    // The controller's cache omits managedFields, so the cluster is read from the API server.
+    const stored = await context.kube.get(refOf(context.cluster));
+    const manager = stored && toolsByField(stored).get(`spec.config.${option}`);
     return manager === undefined ? {} : { manager };
   },
   begin(situation) {
@@ -94,9 +97,9 @@ function next(situation: Known): Decision<WriteConfig> {
 function overruled(situation: Known, option: string): Decision<WriteConfig> {
   const { manager } = situation;
   const now = present(situation)[option];
-  const did = now === undefined ? `took spec.config.${option} out` : `set spec.config.${option} to ${now}`;
-  const remedy = manager === undefined ? "" : " Change it there.";
-  const end = failed(`${manager ?? "Somebody"} ${did} meanwhile.${remedy}`);
+  const did = now === undefined ? `removed spec.config.${option}` : `set spec.config.${option} to ${now}`;
+  const remedy = manager === undefined ? "" : ` Make the change through ${manager} instead.`;
+  const end = failed(`${manager ?? "Another client"} ${did} during the operation.${remedy}`);
   return undone(situation, steps("Succeeded", "Failed", "Skipped"), end);
 }
 
@@ -120,11 +123,11 @@ function inForce(situation: Known): Decision<WriteConfig> {
   const unconfirmed =
     silent.length === 0
       ? ""
-      : ` Not confirmed on ${silent.map(({ name }) => name).join(", ")}, which did not answer.`;
-  const how = hadRestarts ? "after a rolling restart" : "without a restart";
+      : ` Not confirmed on ${silent.map(({ name }) => name).join(", ")}, which did not respond.`;
+  const how = hadRestarts ? "with a rolling restart" : "without a restart";
   return {
     steps: steps("Succeeded", "Succeeded", hadRestarts ? "Succeeded" : "Skipped"),
-    end: succeeded(`In force ${how}: ${each.join(", ")}.${unconfirmed}`),
+    end: succeeded(`Applied ${how}: ${each.join(", ")}.${unconfirmed}`),
   };
 }
 
@@ -163,8 +166,8 @@ function undone(situation: Situation, now: readonly StepNow[], end: End): Decisi
   const config = takenBack(situation);
   const options = Object.entries(config);
   if (options.length === 0) return { steps: now, end };
-  const back = options.map(([key, value]) => `${key} ${textOf(value)}`).join(", ");
-  const result = `${end.result} Put back: ${back}.`;
+  const back = options.map(([key, value]) => `${key} to ${textOf(value)}`).join(", ");
+  const result = `${end.result} Reverted ${back}.`;
   return {
     steps: [...now, { name: PUT_BACK, phase: "Running", message: result }],
     effect: { do: "write", config, end: { ...end, result } },

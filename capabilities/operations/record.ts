@@ -88,7 +88,7 @@ export function withSteps(
 ): RecordStatus {
   const dated = steps.map((step) => datedStep(step, status.steps, now));
   const done = dated.filter(({ phase }) => phase === "Succeeded" || phase === "Skipped").length;
-  const message = waitsFor === undefined ? "Is carried out." : `Waits for ${waitsFor}.`;
+  const message = waitsFor === undefined ? "The operation is in progress." : `Waits for ${waitsFor}.`;
   const conditions = told(status, { reason: "Running", message }, now);
   return { ...status, steps: dated, progress: `${done}/${dated.length}`, conditions };
 }
@@ -150,7 +150,7 @@ function told(
     status,
     [
       { type: "Complete", status: "False", reason, message: text },
-      { type: "Failed", status: "False", reason: GOOD, message: "Nothing has gone wrong." },
+      { type: "Failed", status: "False", reason: GOOD, message: "The operation has not failed." },
     ],
     now,
   );

@@ -45,7 +45,7 @@ test("restarts the replicas one at a time, switches over, and then restarts the 
   ]);
   expect(w.status("act")).toMatchObject({ phase: "Succeeded", result: "Restarted shop-2, shop-1, shop-0." });
   expect(w.events("Restarted")).toHaveLength(3);
-  expect(w.events("Restarted")[0]).toBe("Restarts shop-2: asked for by MySQLOperation act.");
+  expect(w.events("Restarted")[0]).toBe("Restarting shop-2: requested by MySQLOperation act.");
   await next();
   expect(gone()).toHaveLength(3);
   expect(w.cluster().status?.phase).toBe("Ready");
@@ -95,7 +95,7 @@ test("a cancelled restart skips the remaining instances", async () => {
   expect(gone()).toEqual(["shop-2-0"]);
   expect(w.status("act")).toMatchObject({
     phase: "Cancelled",
-    result: "Cancelled: 1 of 3 were restarted, the others are left as they are.",
+    result: "Cancelled after restarting 1 of 3 instances.",
   });
 });
 

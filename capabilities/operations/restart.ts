@@ -40,7 +40,7 @@ export const restart: Procedure<object, never> = {
     const all = steps.filter(({ name }) => name !== SWITCHOVER).length;
     return {
       steps,
-      end: cancelled(`Cancelled: ${done} of ${all} were restarted, the others are left as they are.`),
+      end: cancelled(`Cancelled after restarting ${done} of ${formatCount(all, "instance")}.`),
     };
   },
 };
@@ -71,7 +71,9 @@ function decide(situation: Situation): Decision<never> {
   const isDone = [...states.values()].every(({ phase }) => phase === "Succeeded" || phase === "Skipped");
   const steps = recordedSteps.map(({ name: step }): StepNow => {
     const own = states.get(step);
-    return own ? { ...own, name: step } : { name: step, phase: switchoverPhase(situation, isDone) };
+    if (!own) return { name: step, phase: switchoverPhase(situation, isDone) };
+    const message = own.waitsFor === undefined ? own.message : `Waiting for ${own.waitsFor}.`;
+    return { name: step, phase: own.phase, message };
   });
   const inOrder = steps.flatMap(({ name: step }) => states.get(step) ?? []);
   if (isDone) {
@@ -83,7 +85,7 @@ function decide(situation: Situation): Decision<never> {
   }
   const open = inOrder.filter(({ phase }) => phase === "Pending").map(({ name }) => name);
   const running = inOrder.find(({ phase }) => phase === "Running");
-  const waitsFor = running?.message ?? cluster.status?.rollout?.waitingFor ?? "its turn";
+  const waitsFor = running?.waitsFor ?? cluster.status?.rollout?.waitingFor ?? "the next restart";
   return { steps, restart: open, waitsFor };
 }
 
@@ -91,15 +93,15 @@ function stateOf(
   situation: Situation,
   name: string,
   instance: ObservedInstance | undefined,
-): Pick<StepNow, "phase" | "message"> {
-  if (!instance) return { phase: "Skipped", message: "it has left the cluster" };
+): Pick<StepNow, "phase" | "message"> & { readonly waitsFor?: string } {
+  if (!instance) return { phase: "Skipped", message: `${name} is no longer in the cluster.` };
   if (recorded(situation, stepOf(name))?.phase === "Succeeded") return { phase: "Succeeded" };
   const uid = beforeOf(situation, name) ?? "";
   if (uid === "" && instance.pod === undefined)
-    return { phase: "Running", message: `${name}: has no pod yet` };
+    return { phase: "Running", waitsFor: `the pod of ${name} to be created` };
   if (instance.pod?.uid === uid && !instance.pod.terminating) return { phase: "Pending" };
   const why = lacks(instance, situation);
-  return why === undefined ? { phase: "Succeeded" } : { phase: "Running", message: why };
+  return why === undefined ? { phase: "Succeeded" } : { phase: "Running", waitsFor: why };
 }
 
 /** A failover also completes this step, because it makes the switchover unnecessary. */

@@ -35,7 +35,7 @@ test("failover does not claim that an asynchronous cluster lost nothing", async 
   w.lead("shop-1", 2);
   await w.run();
   expect(w.status("act").result).toMatch(
-    /^shop-1 leads in term 2; commits that it had not received are lost/,
+    /^shop-1 is the primary in term 2; commits that it had not received are lost/,
   );
 });
 
@@ -47,14 +47,14 @@ test("reconfigure names an instance that has not confirmed the change", async ()
   w.serve(VOTERS);
   w.agents.members.delete("shop-2");
   await w.run();
-  expect(w.status("act").result).toMatch(/Not confirmed on shop-2, which did not answer\.$/);
+  expect(w.status("act").result).toMatch(/Not confirmed on shop-2, which did not respond\.$/);
 });
 
 test("unfence does not claim that a removed instance is ready", async () => {
   await w.ready();
   w.ask("act", { type: "unfence", unfence: { instances: ["shop-2", "shop-3"] } });
   await w.run();
-  expect(w.status("act").result).toBe("shop-2 serves again. No longer in the cluster: shop-3.");
+  expect(w.status("act").result).toBe("shop-2 is ready again. No longer in the cluster: shop-3.");
 });
 
 test("restart does not claim to have restarted a removed instance", () => {

@@ -45,15 +45,15 @@ test("requests each generated password once and succeeds when all have changed",
   const asked = askedAt("api");
   expect(asked).toBeDefined();
   expect([askedAt("web"), askedAt("own"), askedAt("elsewhere")]).toEqual([asked, undefined, undefined]);
-  expect(w.waits("act")).toBe("Waits for new passwords of api, web.");
+  expect(w.waits("act")).toBe("Waits for new passwords for api, web.");
   renew("api");
   await w.run();
-  expect(w.waits("act")).toBe("Waits for new passwords of web.");
+  expect(w.waits("act")).toBe("Waits for new passwords for web.");
   renew("web");
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Succeeded",
-    result: "2 accounts have new passwords; the former ones work on for a while.",
+    result: "Rotated 2 passwords. Previous passwords remain valid during the grace period.",
   });
   expect(askedAt("api")).toBe(asked);
 });
@@ -66,7 +66,7 @@ test("discard: manual keeps the previous passwords and does not affect the next 
   renew("api");
   await w.run();
   expect(w.status("kept").result).toBe(
-    "1 account has a new password; the former ones work on until the next change.",
+    "Rotated 1 password. Previous passwords remain valid until the next password change.",
   );
   w.ask("next", { type: "rotate", rotate: { what: "passwords", accounts: ["api"] } });
   await w.run();
@@ -79,11 +79,13 @@ test("rotates only the named accounts, and fails for accounts without a generate
   expect([askedAt("api"), askedAt("web")]).toEqual([undefined, expect.any(String)]);
   renew("web");
   await w.run();
-  expect(w.status("one").result).toBe("1 account has a new password; the former ones work on for a while.");
+  expect(w.status("one").result).toBe(
+    "Rotated 1 password. Previous passwords remain valid during the grace period.",
+  );
   w.ask("two", { type: "rotate", rotate: { what: "passwords", accounts: ["app", "own"] } });
   await w.run();
   expect(w.status("two")).toMatchObject({
     phase: "Failed",
-    result: "No MySQLUser makes a password for app, own.",
+    result: "Cannot rotate app, own: only accounts of a MySQLUser with a generated password can be rotated.",
   });
 });

@@ -46,7 +46,7 @@ export const rotateCertificates: Procedure<Facts, RenewCertificates> = {
   isWhole: () => true,
   cancel: ({ operation }) => ({
     steps: operation.status?.steps ?? [],
-    end: cancelled("Cancelled: what is being replaced already becomes new all the same."),
+    end: cancelled("Cancelled. A rotation that has already started will still complete."),
   }),
   act: (context, _, effect) => askFor(context, effect),
 };
@@ -57,9 +57,12 @@ function decide(situation: Situation & Facts): Decision<RenewCertificates> {
   const asked = beforeOf(situation, ASKED) ?? "";
   const name = stepOf(situation);
   const steps = [{ name, phase: "Running" }] as const;
-  if (!certificates) return { steps, waitsFor: "an answer of the instances" };
+  if (!certificates) return { steps, waitsFor: "an instance to respond" };
   if (!certificates.isOurs)
-    return { steps, end: failed("The cluster's CA is one of yours: replace it in its Secret.") };
+    return {
+      steps,
+      end: failed("The cluster's CA is not managed by Porpoise. To rotate it, update its Secret."),
+    };
   const { made, waitsFor = "new certificates" } = certificates;
   const isNew = made[what] >= Date.parse(asked);
   if (!isNew && certificates.asked[what] < Date.parse(asked))
@@ -67,7 +70,7 @@ function decide(situation: Situation & Facts): Decision<RenewCertificates> {
   if (!isNew || certificates.waitsFor !== undefined) return { steps, waitsFor };
   const result =
     what === "ca"
-      ? "A new CA signs all certificates; the former one is trusted for another day."
+      ? "Rotated the CA and all certificates. The previous CA remains trusted for one more day."
       : "All instances have new certificates.";
   return { steps: [{ name, phase: "Succeeded" }], end: succeeded(result) };
 }
