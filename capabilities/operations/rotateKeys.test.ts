@@ -1,4 +1,4 @@
-/** type rotate, what: keyring: asked for once, heard by all, then restarted like any other. */
+/** Tests master key rotation, which notifies every agent and then runs a rolling restart. */
 import { expect, test } from "vitest";
 import type { KeyringStatus } from "../../api/wire/memberStatus";
 import { sample } from "../../testkit/controller/fakes";
@@ -33,13 +33,13 @@ function situation(
   } as unknown as Situation;
 }
 
-test("it begins with a restart of all that have data, and the time", () => {
+test("key rotation records the request time and plans a restart of every member except the witness", () => {
   const beginning = rotate.begin(situation({}, {}, {}));
   expect(beginning).toMatchObject({ before: { asked: ASKED, "shop-0": "a", "shop-1": "b" } });
   expect(JSON.stringify(beginning)).not.toContain("witness");
 });
 
-test("first the cluster bears the request; no pod goes before its agent has heard of it", () => {
+test("key rotation annotates the cluster, and restarts no pod until every agent has received the request", () => {
   expect(rotate.next(situation({}, {}, {}))).toMatchObject({ effect: { do: "renewKeys", asked: ASKED } });
   const told = rotate.next(situation({ annotation: ASKED }, { asked: ASKED }, {}));
   expect(told).toMatchObject({ waitsFor: "shop-1 to hear of it" });

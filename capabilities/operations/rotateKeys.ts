@@ -1,6 +1,7 @@
 /**
- * type rotate, what: keyring: the cluster bears since when master keys are to be new, each agent hears of it,
- * and mysqld takes new ones at its next start. The rolling restart does the rest.
+ * Rotates the encryption master keys. The operation annotates the cluster with the time of the request, which
+ * is sent to every agent. mysqld creates new keys at its next start, so a rolling restart completes the
+ * rotation.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
 import { refOf } from "../../kube/objects";
@@ -9,7 +10,7 @@ import type { ObservedInstance } from "../cluster/instance";
 import { beforeOf, succeeded, type Decision, type Procedure, type Situation } from "./decision";
 import { restart } from "./restart";
 
-/** Key of what was there before; the others are those of a restart. */
+/** A key in `status.before`. The other keys belong to the restart procedure. */
 const ASKED = "asked";
 
 interface RenewKeys {
@@ -24,7 +25,7 @@ export const rotateKeys: Procedure<object, RenewKeys> = {
     return { ...beginning, before: { ...beginning.before, [ASKED]: rfc3339(situation.now) } };
   },
   next: decide,
-  isWhole: () => true, // Members with keys of different ages work together.
+  isWhole: () => true, // Members with old and new keys can run together.
   cancel: (situation) => restart.cancel(asRestart(situation)),
   async act({ kube, cluster }, _, { asked }) {
     await kube.patch(refOf(cluster), { metadata: { annotations: { [ANNOTATION.rotate]: asked } } });
@@ -39,7 +40,7 @@ function decide(situation: Situation): Decision<RenewKeys> {
   if ((annotations?.[ANNOTATION.rotate] ?? "") < asked)
     return { steps, effect: { do: "renewKeys", asked }, waitsFor: "the agents to hear of it" };
   const members = withData(situation);
-  // A pod that ends before its agent has heard would come back with the former keys.
+  // A pod that restarts before its agent has received the request would keep its old keys.
   const deaf = members.filter(({ member }) => (member?.keyring?.asked ?? "") < asked);
   if (deaf.length > 0) return { steps, waitsFor: `${listed(deaf)} to hear of it` };
   const decision = restart.next(asRestart(situation));
@@ -54,7 +55,7 @@ const listed = (members: readonly ObservedInstance[]): string => members.map(({ 
 const withData = ({ members }: Situation): readonly ObservedInstance[] =>
   members.all.filter(({ kind }) => kind !== "witness");
 
-/** The same as a restart of all that have data. */
+/** Presents the operation as a restart of every member that holds data. */
 function asRestart(situation: Situation): Situation {
   const { operation } = situation;
   const { [ASKED]: _, ...before } = operation.status?.before ?? {};

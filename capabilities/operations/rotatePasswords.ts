@@ -1,7 +1,6 @@
 /**
- * type rotate, what: passwords: each MySQLUser with a generated password is asked for a new one, by an
- * annotation; who looks after them (capabilities/users) does the rest. Asked twice for the same moment
- * they do it once.
+ * Rotates passwords. The operation annotates each MySQLUser that has a generated password, and
+ * capabilities/users changes the password. Repeating a request with the same timestamp has no further effect.
  */
 import { clusterNamespaceOf } from "../../api/kinds/object";
 import { accountName, MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
@@ -24,14 +23,13 @@ import {
 import type { Operation } from "./record";
 
 const STEP = "replace the passwords";
-/** Key of what was there before. */
+/** A key in `status.before`. */
 const ASKED = "asked";
 
-/** A MySQLUser whose password is replaced. */
 type RotatedUser = MySQLUser & KubeObject;
 
 interface Facts {
-  /** Whose passwords are replaced. */
+  /** The users whose passwords are rotated. */
   readonly users: readonly RotatedUser[];
 }
 
@@ -86,7 +84,7 @@ function decide(situation: Situation & Facts): Decision<RenewPasswords> {
   };
 }
 
-/** Those whose passwords this operation replaces: generated ones alone. */
+/** Only generated passwords are rotated. */
 async function rotatedUsers(
   { kube, namespace, name, cluster }: Context,
   { spec }: Operation,

@@ -1,6 +1,6 @@
 /**
- * A type of operation is one object: this one is made up here and known nowhere else. Whole runs of the
- * controller carry it out, with a fact that it alone reads and an effect that it alone has.
+ * Tests that one procedure object is enough to add an operation type. The type here exists only in this test,
+ * and has its own facts and effect.
  */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
@@ -18,7 +18,7 @@ interface Ring {
 const BELL = { apiVersion: "v1", kind: "ConfigMap", namespace: "retail", name: "bell" } as const;
 const STEP = "ring the bell";
 
-/** Somebody has to hear it before it is done. */
+/** Succeeds once the bell is marked as heard. */
 const ring: Procedure<Bell, Ring> = {
   async read({ kube }) {
     const bell = await kube.get<KubeObject>(BELL);
@@ -63,7 +63,7 @@ const rung = (): string | undefined =>
 const ask = (name: string, more: Partial<MySQLOperationSpec> = {}): void =>
   w.ask(name, { type: "ring" as MySQLOperationSpec["type"], ...more });
 
-test("it runs from its begin to its end", async () => {
+test("a custom procedure runs to completion", async () => {
   ask("act");
   await w.run();
   expect(rung()).toBe("shop-0");
@@ -79,7 +79,7 @@ test("it runs from its begin to its end", async () => {
   expect(w.events("Succeeded")).toHaveLength(1);
 });
 
-test("it waits before it begins, and for its turn", async () => {
+test("a custom procedure waits for its precondition and for earlier operations", async () => {
   w.agents.members.clear();
   ask("first");
   w.nowMs += 1_000;
@@ -89,7 +89,7 @@ test("it waits before it begins, and for its turn", async () => {
   expect(w.waits("second")).toBe("Waits for MySQLOperation first to end.");
 });
 
-test("it is cancelled, while it runs and while its cluster is paused", async () => {
+test("a custom procedure can be cancelled while it runs and while its cluster is paused", async () => {
   ask("act");
   await w.run();
   w.cancel("act");
@@ -103,7 +103,7 @@ test("it is cancelled, while it runs and while its cluster is paused", async () 
   expect(w.status("paused").phase).toBe("Cancelled");
 });
 
-test("its time is over: it gives up in its own way", async () => {
+test("a custom procedure runs its own cleanup after a timeout", async () => {
   ask("act", { timeout: "5m" });
   await w.run();
   w.nowMs += 300_000;
@@ -115,7 +115,7 @@ test("its time is over: it gives up in its own way", async () => {
   expect(rung()).toBe("");
 });
 
-test("it ends when its cluster is stopped", async () => {
+test("a custom procedure fails when its cluster is stopped", async () => {
   ask("act");
   await w.run();
   w.change({ stopped: true });
@@ -123,7 +123,7 @@ test("it ends when its cluster is stopped", async () => {
   expect(w.status("act")).toMatchObject({ phase: "Failed", result: "shop was stopped meanwhile." });
 });
 
-test("a type that is not in the list is refused", async () => {
+test("an operation type without a procedure is rejected", async () => {
   w.ask("act", { type: "restart" });
   await w.run();
   expect(w.status("act").result).toBe("spec.type: not supported yet; got restart.");

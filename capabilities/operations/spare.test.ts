@@ -1,7 +1,8 @@
 /**
- * Never two of three voters away, whatever is asked for in whatever order: acts (forced ones too), changes of
- * the spec, releases. The world is as slow as it can be: the leader counts everybody for ever, a replaced
- * agent answers once more before it is silent, a leader that has agreed leads on for a while.
+ * Property test: no sequence of operations (including forced ones), spec changes and Porpoise upgrades makes
+ * two of three voters unavailable. Observations lag as much as possible: the leader always counts every voter
+ * as alive, a replaced agent responds once more before it goes silent, and a leader stays in office for a
+ * while after it accepts a switchover.
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -12,7 +13,7 @@ import { PlayedOperations } from "../../testkit/controller/playedOperations";
 type Trial = "answers" | "silent";
 
 class SlowWorld extends PlayedOperations {
-  /** Whose agents were replaced and do not serve with the new one yet. */
+  /** The instances whose agent was replaced and whose new agent is not ready yet. */
   readonly trials = new Map<string, Trial>();
   private asks = 0;
   private lives = 1;
@@ -35,12 +36,11 @@ class SlowWorld extends PlayedOperations {
     };
   }
 
-  /** Voters that a majority cannot count on. */
   away(): readonly string[] {
     return VOTERS.filter((name) => !this.kube.find(`Pod retail/${name}-0`) || this.trials.has(name));
   }
 
-  /** Pods and volumes come back: with an empty volume as another member, voted in at once. */
+  /** Re-creates pods and volumes. An instance with an empty volume immediately joins as a new voter. */
   comeBack(): void {
     for (const name of VOTERS) {
       const isNewPod = !this.kube.find(`Pod retail/${name}-0`);
@@ -55,7 +55,6 @@ class SlowWorld extends PlayedOperations {
     this.answer();
   }
 
-  /** A moment passes for the agents. */
   goOn(): void {
     for (const [name, trial] of this.trials) {
       if (trial === "answers") this.trials.set(name, "silent");
@@ -143,7 +142,7 @@ const events: fc.Arbitrary<[string, Event]> = fc.oneof(
 );
 
 test(
-  "never two of three voters away; and what was asked for is done in the end",
+  "never disrupts two of three voters, and eventually completes all requested work",
   { timeout: 300_000 },
   async () => {
     const runs = Number(process.env["SPARE_RUNS"] ?? 25);

@@ -1,4 +1,4 @@
-/** Operations as records: how they wait, and how they end. */
+/** Reads unfinished operations, and stores their queued or final status. */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { MYSQLOPERATION_KIND, type MySQLOperation } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
@@ -12,14 +12,13 @@ import { readOpen, recordEvent, writeRecord, type RecordStore } from "../records
 import type { Procedures } from "./decision";
 import { defaultedOperation, ended, isEnded, isExpired, queued, type End, type Operation } from "./record";
 
-/** What is wrong with this operation on this cluster: the webhooks' rules again. */
+/** Validates an operation against its cluster with the same rules as the admission webhook. */
 export type OperationRules = (operation: MySQLOperation, cluster: MySQLCluster) => readonly Problem[];
 
-/** What the controller knows of operations. */
 export interface Operations {
   readonly open: OpenRecords<MySQLOperation>;
   readonly rules: OperationRules;
-  /** How each type is carried out; one that is not here is not supported. */
+  /** An operation type without a procedure is rejected as unsupported. */
   readonly procedures: Procedures;
 }
 
@@ -48,12 +47,12 @@ export const RIGHTS: readonly Right[] = [
   },
 ];
 
-/** The open ones, with the schema's defaults. */
+/** The returned operations have the schema's defaults applied. */
 export async function openOperations(store: OperationStore): Promise<readonly Operation[]> {
   return (await readOpen(store)).map(defaultedOperation);
 }
 
-/** Not yet its turn: says why, and that it waits, once. */
+/** Records what the operation is waiting for. The Queued event is emitted only once. */
 export async function keepQueued(
   store: OperationStore,
   operation: Operation,
@@ -64,7 +63,7 @@ export async function keepQueued(
   if (isNew) await recordEvent(store, operation, "Queued", `Waits for ${waitsFor}.`);
 }
 
-/** Writes how it ended, with an event; nothing more will be done with it. */
+/** Stores the outcome, emits an event and stops tracking the operation. */
 export async function close(store: OperationStore, operation: Operation, end: End): Promise<void> {
   const status = ended(operation.status ?? {}, end, store.now);
   await writeRecord(store, operation, { ...status, observedGeneration: operation.metadata.generation });

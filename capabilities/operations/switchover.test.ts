@@ -1,4 +1,4 @@
-/** type switchover: whole runs of the controller. */
+/** Tests the switchover operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import { PlayedOperations } from "../../testkit/controller/playedOperations";
 
@@ -11,7 +11,7 @@ beforeEach(async () => {
 
 const asked = () => w.agents.asked;
 
-test("the leader is asked once; done when the other leads; result, times and event", async () => {
+test("requests the switchover once, and records the result, duration and event when the target is the primary", async () => {
   w.ask("act", { type: "switchover", switchover: { to: "shop-2" } });
   await w.run();
   expect(asked()).toEqual(["transfer shop-0"]);
@@ -42,7 +42,7 @@ test("the leader is asked once; done when the other leads; result, times and eve
   expect(asked()).toHaveLength(1);
 });
 
-test("the controller pauses once the leader has agreed, and only then", async () => {
+test("the controller pauses only right after the primary accepts a switchover", async () => {
   w.ask("act", { type: "switchover" });
   expect(await w.run()).toEqual({ requeueAfterMs: 2_000, isPause: true });
   expect((await w.run())?.isPause).toBeUndefined();
@@ -54,7 +54,7 @@ test("the controller pauses once the leader has agreed, and only then", async ()
   expect(asked()).toEqual(["transfer shop-0", "transfer shop-1"]);
 });
 
-test("refused by the agent: failed with its own reason, nothing was done", async () => {
+test("a switchover that the agent rejects fails with the agent's reason", async () => {
   w.agents.transferAnswer = {
     accepted: false,
     reason: "shop-2 lags by 12.3 s; writers would wait for as long (limit 2.0 s)",
@@ -74,7 +74,7 @@ test("refused by the agent: failed with its own reason, nothing was done", async
   expect(w.events("Failed")).toHaveLength(1);
 });
 
-test("of two controllers, on a node that is back from the dead and on another, one asks", async () => {
+test("requests only one switchover when two controllers reconcile concurrently", async () => {
   w.ask("act", { type: "switchover" });
   const both = await Promise.allSettled([w.run(), w.run()]);
   expect(both.map(({ status }) => status).sort()).toEqual(["fulfilled", "rejected"]);
@@ -84,10 +84,10 @@ test("of two controllers, on a node that is back from the dead and on another, o
   expect(w.status("act").phase).toBe("Succeeded");
 });
 
-test("a controller that ends between the asking and the note of it asks no second leader", async () => {
+test("does not repeat the switchover when the controller restarts before recording the response", async () => {
   w.ask("act", { type: "switchover" });
   await w.run();
-  // What was noted after the answer is lost.
+  // Simulates the loss of the status update that followed the response.
   const act = w.act("act")!;
   const steps = [
     { name: "hand over", phase: "Running", startTime: "2026-11-21T12:00:04Z" },
@@ -105,7 +105,7 @@ test("a controller that ends between the asking and the note of it asks no secon
   });
 });
 
-test("an agent that does not answer may be at it: its refusal after that is no end yet", async () => {
+test("a rejection that follows an unanswered request does not fail the switchover", async () => {
   const { agents } = w;
   const transfer = agents.transfer.bind(agents);
   agents.transfer = async () => {
@@ -123,7 +123,7 @@ test("an agent that does not answer may be at it: its refusal after that is no e
   expect(w.status("act").phase).toBe("Succeeded");
 });
 
-test("another won than was asked for: failed, and it says who leads", async () => {
+test("a switchover fails and names the new primary when a different instance is elected", async () => {
   w.ask("act", { type: "switchover", switchover: { to: "shop-2" } });
   await w.run();
   w.lead("shop-1", 2);
@@ -134,7 +134,7 @@ test("another won than was asked for: failed, and it says who leads", async () =
   });
 });
 
-test("agreed and not done within half a minute: failed", async () => {
+test("an accepted switchover fails if the primary has not changed after 30 seconds", async () => {
   w.ask("act", { type: "switchover" });
   await w.run();
   w.nowMs += 31_000;
@@ -142,7 +142,7 @@ test("agreed and not done within half a minute: failed", async () => {
   expect(w.status("act").result).toMatch(/^shop-0 agreed to hand over, but still leads in term 1/);
 });
 
-test("without a primary it waits, until its time is over", async () => {
+test("a switchover waits for a primary until it times out", async () => {
   w.agents.members.clear();
   w.ask("act", { type: "switchover", timeout: "1m" });
   await w.run();
@@ -157,7 +157,7 @@ test("without a primary it waits, until its time is over", async () => {
   expect(w.status("act").conditions?.[1]?.reason).toBe("TimedOut");
 });
 
-test("cancelled after the leader agreed: it goes on to its end", async () => {
+test("a switchover completes if it is cancelled after the primary has accepted it", async () => {
   w.ask("act", { type: "switchover" });
   await w.run();
   w.cancel("act");
@@ -168,7 +168,7 @@ test("cancelled after the leader agreed: it goes on to its end", async () => {
   expect(w.status("act").phase).toBe("Succeeded");
 });
 
-test("a long transaction is waited for, and the record says which; when its time is over, what was lost", async () => {
+test("a switchover waits for a long transaction, and records it if it is interrupted", async () => {
   const reason = "what connection 5 has done in 83 s, would be lost; it has 60 s more to end";
   w.agents.transferAnswer = { accepted: false, waits: true, reason };
   w.ask("act", { type: "switchover" });

@@ -1,5 +1,6 @@
 /**
- * type switchover: the leader is asked once to hand over; done when another is seen to take writes since.
+ * The switchover operation asks the primary once to transfer leadership. It succeeds when a newly elected
+ * primary is seen to accept writes.
  */
 import { errorText } from "../../api/kinds/errorText";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -21,7 +22,7 @@ import type { StepNow } from "./record";
 
 const HAND_OVER = "hand over";
 const OPEN = "open";
-/** A leader that agreed hands over in a second or so, or gives up its term after five. */
+/** A leader that accepts the request transfers leadership in about a second, or steps down after five. */
 const HANDING_OVER_MAX_MS = 30_000;
 
 interface Transfer {
@@ -63,19 +64,18 @@ function decide(situation: Situation): Decision<Transfer> {
   return isAgreed ? awaitOther(situation, writer) : ask(situation, writer);
 }
 
-/** What the leader said is lost, when it agreed. */
+/** Returns the work that the primary said it would interrupt when it accepted the request. */
 function lost(situation: Situation): string | undefined {
   const { phase, message } = recorded(situation, HAND_OVER) ?? {};
   return phase === "Succeeded" ? message : undefined;
 }
 
-/** How long ago the leader was asked first, ms. */
 function askedMs(situation: Situation): number {
   const { startTime } = recorded(situation, HAND_OVER) ?? {};
   return startTime === undefined ? 0 : situation.now.getTime() - Date.parse(startTime);
 }
 
-/** The leader was asked: by now it may be closing, whatever it said a moment ago. */
+/** Once the request is sent, the primary may be stepping down regardless of its last reported status. */
 function isOnItsWay(situation: Situation): boolean {
   const isAsked = recorded(situation, HAND_OVER)?.phase !== "Pending";
   return isAsked && askedMs(situation) < HANDING_OVER_MAX_MS;
@@ -108,7 +108,7 @@ function steps(handOver: StepNow["phase"], open: StepNow["phase"], message?: str
   ];
 }
 
-/** Somebody leads since: it may be another than was asked for, had it died meanwhile. */
+/** The new primary may differ from the requested target, for example if the target crashed. */
 function outcome(situation: Situation, primary: MemberStatus): Decision<Transfer> {
   const from = beforeOf(situation, "primary") ?? "";
   const { to } = situation.operation.spec.switchover ?? {};
@@ -129,20 +129,19 @@ function outcome(situation: Situation, primary: MemberStatus): Decision<Transfer
   };
 }
 
-/** How long the election took, by the new primary's own record. */
+/** Uses the duration that the new primary measured. */
 function electionOf(primary: MemberStatus): string {
   const ms = openedInMs(primary);
   return ms === undefined ? "" : `; open ${(ms / 1_000).toFixed(2)} s after the election began`;
 }
 
-/** What became of the question. */
 type Answer =
   | { readonly accepted: true; readonly loses?: string }
   | {
       readonly accepted: false;
       readonly why: string;
       readonly heard: boolean;
-      /** For a good moment: nothing has been done yet. */
+      /** The primary postponed the switchover and has not changed anything yet. */
       readonly waits?: true;
     };
 
@@ -161,14 +160,14 @@ async function transfer(context: Context, { operation }: Situation, { from, to }
   }
 }
 
-/** The record of the step that was answered, and whether that is the end. */
 function transferred(situation: Situation, answer: Answer): Decision<Transfer> {
   if (answer.accepted) {
     const message = answer.loses === undefined ? undefined : `lost: ${answer.loses}`;
     return { steps: steps("Succeeded", "Running", message), waitsFor: "another to lead" };
   }
   if (answer.waits) return { steps: steps("Pending", "Pending"), waitsFor: `a good moment: ${answer.why}` };
-  // Not heard once, it may be at it: then a refusal says only that.
+  // If an earlier request got no response, a rejection may only mean that the transfer is already in
+  // progress.
   const wasUnheard = recorded(situation, HAND_OVER)?.message !== undefined;
   if (answer.heard && (!wasUnheard || askedMs(situation) > HANDING_OVER_MAX_MS))
     return { steps: steps("Failed", "Skipped", answer.why), end: failed(`${answer.why}.`, "Refused") };

@@ -1,6 +1,5 @@
 /**
- * promote by force, and what becomes of a cluster that was deposed: whole runs of the controller of
- * retail/shop.
+ * Tests forced promotion and the rejoining of a deposed cluster through full reconciliations of retail/shop.
  */
 import { beforeEach, describe, expect, test } from "vitest";
 import { depositionOf } from "../../api/kinds/deposed";
@@ -52,7 +51,7 @@ beforeEach(async () => {
   w.agents.onSite = () => ({ status: SILENT, gtids: "", missing: 0 });
 });
 
-describe("promote by force", () => {
+describe("a forced promotion", () => {
   beforeEach(async () => {
     w.change({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
     site(SILENT);
@@ -65,7 +64,7 @@ describe("promote by force", () => {
     expect(w.agents.asked).not.toContain("take shop-0");
   }
 
-  test("first says what may be lost, and what a return costs", async () => {
+  test("without acceptDataLoss only reports the possible loss and what happens if the source comes back", async () => {
     w.ask("act", { type: "promote", promote: { mode: "forced" } });
     await runs(2);
     expectNothingDone(
@@ -73,14 +72,14 @@ describe("promote by force", () => {
     );
   });
 
-  test("is refused while the other answers and is open", async () => {
+  test("is rejected while the source is reachable and accepts writes", async () => {
     eastAnswers();
     w.ask("act", FORCED);
     await runs(2);
     expectNothingDone(/^east\/shop answers, and shop-1 takes writes/);
   });
 
-  test("or its transactions still arrive, though the controller does not reach it", async () => {
+  test("is rejected while transactions arrive from a source that the controller cannot reach", async () => {
     site({ ...SILENT, silentMs: 3_000 });
     w.ask("act", FORCED);
     await runs(2);
@@ -90,7 +89,7 @@ describe("promote by force", () => {
     expectNothingDone(/still arrive/);
   });
 
-  test("nobody is deposed who does not admit this namespace, or whose data these are not", async () => {
+  test("does not depose a cluster that does not allow this namespace or has a different cluster ID", async () => {
     const before = east();
     w.kube.put({ ...before, spec: { ...before.spec, trustedNamespaces: [] } } as MySQLCluster);
     w.ask("act", FORCED);
@@ -140,7 +139,7 @@ describe("promote by force", () => {
     expect(w.cluster().metadata.annotations?.[ANNOTATION.tookOver]).toBe(`${EAST} 3`);
   });
 
-  test("the other is deposed before this one opens, by a controller that may end meanwhile", async () => {
+  test("deposes the source before opening for writes, and survives a controller restart", async () => {
     const seen: unknown[] = [];
     w.agents.onSite = (_, request) => {
       seen.push([request, depositionOf(east())]);
@@ -183,7 +182,7 @@ describe("a cluster that was deposed", () => {
     w.kube.put({ ...w.cluster(), metadata: { ...metadata, annotations } });
   });
 
-  test("is told by the intent, and by the file that pods get before they start, whatever its spec says", async () => {
+  test("learns of it from the intent and from my.cnf, regardless of its spec", async () => {
     await w.run();
     expect(w.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.at(-1)?.site).toMatchObject({
       deposed: word,
@@ -197,7 +196,7 @@ describe("a cluster that was deposed", () => {
     expect(w.deleted("Pod")).toEqual([]);
   });
 
-  test("returns, says what it gave up, and is deposed no longer when its data have the other's row", async () => {
+  test("rejoins, reports the discarded transactions, and loses the annotation once it has replicated the takeover", async () => {
     const taken = { epoch: 3, former: w.cluster().status?.clusterId ?? "" };
     w.agents.onSite = () => ({ status: { phase: "writes", epoch: 3, taken }, gtids: "", missing: 0 });
     site(RETURNS);

@@ -1,7 +1,7 @@
 /**
- * type promote, mode forced: the other cluster is lost, and this one takes the writes without it. First it
- * says what may be lost; only with `acceptDataLoss: true` does the rest follow. The other is deposed before
- * this one opens, so that it takes no writes whenever it comes back (capabilities/sites/return.ts).
+ * Forced promotion of a replica cluster whose source is lost. The first step reports the possible data loss,
+ * and the promotion follows only with `acceptDataLoss: true`. The source is deposed before this cluster opens
+ * for writes, so that it stays read-only if it comes back (capabilities/sites/rejoin.ts).
  */
 import { accessDenial, switchoverDenial } from "../../api/kinds/access";
 import { depositionOf, formatDeposition } from "../../api/kinds/deposed";
@@ -29,9 +29,9 @@ import { findThirdWriter } from "./thirdWriter";
 const ASK = "ask what may be lost";
 const TAKE = "depose the other, and take the writes";
 
-/** A primary writes a row every five seconds, also when nobody else does. */
+/** A primary commits a heartbeat row every five seconds, even when it is idle. */
 const SILENT_MS = 12_000;
-/** One that still sends after so long is not lost. */
+/** A source that is still sending transactions after this long is not lost. */
 const LISTENING_MS = 60_000;
 
 interface Facts {
@@ -101,9 +101,9 @@ function ask(situation: Now): Decision<Effect> {
   if (obstacle !== undefined) return refused(obstacle);
   const { leader } = members;
   if (!leader?.site) return { steps: steps("Running", "Pending"), waitsFor: "a primary here" };
-  // The link may reach what the controller does not.
+  // The replication link may reach a source that the controller cannot reach.
   if ((leader.site.silentMs ?? Infinity) < SILENT_MS && openMembers(other.answers).length === 0) {
-    // An archive goes on sending after the end of its cluster.
+    // Transactions keep arriving from an archive even after its cluster is lost.
     const isOver =
       !leader.site.archive && now.getTime() - Date.parse(operation.status?.startTime ?? "") > LISTENING_MS;
     return isOver
@@ -180,12 +180,15 @@ async function recordTakeover(context: Context, situation: Now): Promise<string 
   return rival;
 }
 
-/** The specs say what is so. Admission would refuse the other's where this one does not admit it. */
+/**
+ * Updates both specs to match the new roles. The former source is patched only if the clusters trust each
+ * other, as admission would require.
+ */
 async function changePlaces({ kube, cluster, name, namespace }: Context, { other }: Now): Promise<undefined> {
   const former = other.cluster;
   if (former && !switchoverDenial(cluster, former))
     await kube.patch(clusterRef(former.metadata), { spec: { replicaOf: { cluster: name, namespace } } });
-  // By this link it learns what the other gives up when it returns.
+  // The link to a remote source is kept, to learn which transactions the source discards when it rejoins.
   if (isFar(cluster.spec) && !isByArchive(cluster.spec)) return;
   await kube.patch(clusterRef(cluster.metadata), { spec: { replicaOf: null } });
 }

@@ -1,7 +1,4 @@
-/**
- * What tenants may do to each other's clusters by acts: nothing that the cluster does not admit, whatever a
- * status says.
- */
+/** Tests tenant isolation: an operation can do only what its cluster allows, even with a forged status. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { VOTERS } from "../../testkit/controller/playedCluster";
 import { fairly } from "../records/fairly";
@@ -43,8 +40,8 @@ const admit = (...allowedNamespaces: string[]) => {
 const NOT_ADMITTED =
   "spec.clusterNamespace: retail/shop does not admit sales. Add it to its allowedNamespaces.";
 
-describe("an act of another namespace", () => {
-  test("is not carried out because its status says that it runs", async () => {
+describe("an operation in another namespace", () => {
+  test("is not executed just because its status says Running", async () => {
     w.ask("act", { type: "stop", timeout: "30d" }, "sales");
     w.forge("act", RUNNING, "sales");
     await w.run();
@@ -53,7 +50,7 @@ describe("an act of another namespace", () => {
     expect(w.cluster().status?.phase).toBe("Ready");
   });
 
-  test("is carried out where the cluster admits it, and no longer than it does", async () => {
+  test("runs only while the cluster allows its namespace", async () => {
     admit("sales");
     w.ask("act", { type: "restart" }, "sales");
     await w.run();
@@ -76,8 +73,8 @@ describe("an act of another namespace", () => {
     expect(w.cluster().spec.image).toBeUndefined();
   });
 
-  test("costs the cluster nothing, however many there are, and its own acts do not wait for them", async () => {
-    await w.run(); // It has other volumes since it was ready.
+  test("causes no API calls and does not delay the cluster's own operations if it is not allowed", async () => {
+    await w.run(); // Lets the controller observe the volumes that were added in the setup.
     calls = [];
     await w.run();
     const alone = calls.length;
@@ -92,7 +89,7 @@ describe("an act of another namespace", () => {
     expect(w.agents.asked).toEqual(["transfer shop-0"]);
   });
 
-  test("is told why, a few in each sweep; none of them wakes the cluster", async () => {
+  test("is rejected in a bounded batch per sweep, without triggering a reconciliation of the cluster", async () => {
     for (let i = 0; i < 50; i++) w.ask(`act-${i}`, { type: "stop" }, "sales");
     w.ask("one", { type: "stop" }, "web");
     w.ask("own", { type: "switchover" });
@@ -107,7 +104,7 @@ describe("an act of another namespace", () => {
     expect(await w.sweep()).toEqual([]);
   });
 
-  test("about a cluster that is not there is told so", async () => {
+  test("fails with an explanation if its cluster does not exist", async () => {
     w.kube.objects.delete("MySQLCluster retail/shop");
     w.ask("act", { type: "stop" }, "sales");
     await w.sweep();
@@ -117,7 +114,7 @@ describe("an act of another namespace", () => {
   });
 });
 
-describe("a record that somebody else wrote empties no volume", () => {
+describe("a forged rebuild status", () => {
   const claims = () => w.kube.all("PersistentVolumeClaim").length;
   const rebuild = (instance: string) => ({ type: "rebuild", rebuild: { instances: [instance] } }) as const;
   const record = (instance: string) => ({
@@ -126,7 +123,7 @@ describe("a record that somebody else wrote empties no volume", () => {
     before: { [`${instance}.volume`]: `volume-${instance}`, [`${instance}.member`]: "" },
   });
 
-  test("not the primary's", async () => {
+  test("does not delete the primary's volume", async () => {
     w.ask("act", rebuild("shop-0"));
     w.forge("act", record("shop-0"));
     await w.run();
@@ -137,7 +134,7 @@ describe("a record that somebody else wrote empties no volume", () => {
     });
   });
 
-  test("not the last copy", async () => {
+  test("does not delete the last copy of the data", async () => {
     for (const name of ["shop-0", "shop-1"]) w.agents.members.delete(name);
     w.ask("act", rebuild("shop-2"));
     w.forge("act", record("shop-2"));
@@ -146,7 +143,7 @@ describe("a record that somebody else wrote empties no volume", () => {
     expect(w.status("act").result).toBe("shop-2 is the last good copy: repair another first.");
   });
 
-  test("not one without which there is no majority", async () => {
+  test("does not delete the volume of an instance that is needed for quorum", async () => {
     const quorum = { voters: 3, needed: 2, alive: 2 };
     w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, quorum });
     w.agents.members.delete("shop-1");
@@ -157,7 +154,7 @@ describe("a record that somebody else wrote empties no volume", () => {
     expect(w.waits("act")).toBe("Waits for a majority of the voters without shop-2.");
   });
 
-  test("nor does cancelling it", async () => {
+  test("deletes no volume when the operation is cancelled", async () => {
     w.ask("act", { ...rebuild("shop-2"), cancel: true });
     w.forge("act", record("shop-2"));
     await w.run();
@@ -165,7 +162,7 @@ describe("a record that somebody else wrote empties no volume", () => {
     expect(w.status("act").phase).toBe("Cancelled");
   });
 
-  test("a volume that is deleted already: its pod stays while it is the primary's", async () => {
+  test("does not delete the primary's pod even if its volume is marked for deletion", async () => {
     const [claim, pod] = [
       w.kube.find("PersistentVolumeClaim retail/data-shop-0-0")!,
       w.kube.find("Pod retail/shop-0-0")!,
@@ -183,7 +180,7 @@ describe("a record that somebody else wrote empties no volume", () => {
   });
 });
 
-test("a timeout of years is taken, and is a week", async () => {
+test("an operation's timeout is capped at seven days", async () => {
   w.agents.members.clear();
   w.ask("act", { type: "switchover", timeout: "999999d" });
   w.nowMs += 7 * 86_400_000 - 2_000;
@@ -194,7 +191,7 @@ test("a timeout of years is taken, and is a week", async () => {
   expect(w.status("act").result).toBe("Not begun within 7d: waited for a primary to hand over.");
 });
 
-test("of very many acts what runs and the oldest are looked at", async () => {
+test("with a long queue, only the running operation and the oldest ones are read", async () => {
   w.ask("runs", { type: "switchover" });
   await w.run();
   w.nowMs -= 60_000;
@@ -209,7 +206,7 @@ test("of very many acts what runs and the oldest are looked at", async () => {
   expect(w.status("runs").phase).toBe("Succeeded");
 });
 
-test("in turns: one of each namespace, then the next", () => {
+test("operations are selected round-robin across namespaces", () => {
   const of = (namespace: string, ...names: string[]) =>
     names.map((name) => ({ metadata: { name, namespace } }));
   const names = (limit: number) =>

@@ -19,7 +19,7 @@ export async function findThirdWriter(context: Context, other: OtherNow): Promis
   const named = writerNamedBySource(cluster, other, successor);
   if (named !== undefined) return refusal(named, "it and this cluster's source");
   if (other.cluster || writer === undefined) return undefined;
-  // An annotation in a namespace that this cluster does not admit must not be able to block its recovery.
+  // An annotation in a namespace that this cluster does not allow must not be able to block its recovery.
   const isRival = (one: KubeObject): boolean =>
     (successor !== undefined && clusterIdsOf(one).includes(successor)) ||
     (takeoverOf(one)?.former === writer && !accessDenial(one, "reference", cluster));

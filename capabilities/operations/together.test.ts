@@ -1,5 +1,6 @@
 /**
- * Acts beside changes of the spec and releases: whole runs of the controller, none of which takes two away.
+ * Tests operations that coincide with spec changes and Porpoise upgrades. No reconciliation may disrupt two
+ * instances.
  */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -30,7 +31,7 @@ function volume(world: PlayedOperations, instance: string): void {
   world.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
 }
 
-/** What one run took away, in order. */
+/** Reconciles once and returns the disruptive actions, in order. */
 async function taken(world: PlayedOperations): Promise<string[]> {
   const [calls, asked] = [world.kube.calls.length, world.agents.asked.length];
   await world.run();
@@ -45,20 +46,20 @@ const rebuild = { type: "rebuild", rebuild: { instances: ["shop-1"] } } as const
 const forced = { ...rebuild, force: true };
 const switchover = { type: "switchover", switchover: { to: "shop-2" } } as const;
 
-describe("what was written before one run is not all done in it", () => {
+describe("one reconciliation disrupts only one instance", () => {
   test.each<[string, Omit<MySQLOperationSpec, "cluster">, string[]]>([
-    // The rolling restart has its turn first: it was not under way when the status was written last.
+    // The rolling restart goes first, although the stored status does not show it yet.
     ["a rebuild", rebuild, ["delete Pod retail/shop-2-0"]],
     ["a forced rebuild", forced, ["delete Pod retail/shop-2-0"]],
     ["a switchover", switchover, ["transfer shop-0"]],
-  ])("%s and a static option", async (_, spec, expected) => {
+  ])("when %s coincides with a change to a static option", async (_, spec, expected) => {
     w.change(STATIC);
     w.serve(VOTERS);
     w.ask("act", spec);
     expect(await taken(w)).toEqual(expected);
   });
 
-  test("both while it was paused", async () => {
+  test("when a rebuild and a static option were both requested during a pause", async () => {
     w.change({ ...STATIC, paused: true });
     w.ask("act", rebuild);
     expect(await taken(w)).toEqual([]);
@@ -67,14 +68,14 @@ describe("what was written before one run is not all done in it", () => {
     expect(await taken(w)).toEqual(["delete Pod retail/shop-2-0"]);
   });
 
-  test("with update.strategy onDelete nothing is restarted, and a rebuild need not wait", async () => {
+  test("when update.strategy is onDelete, so that a rebuild does not wait for restarts", async () => {
     w.change({ ...STATIC, update: { strategy: "onDelete" } });
     w.serve(VOTERS);
     w.ask("act", rebuild);
     expect(await taken(w)).toEqual(REBUILT);
   });
 
-  test("a rebuild and a release whose agents are renewed now", async () => {
+  test("when a rebuild coincides with an agent update", async () => {
     release(w);
     w.change({ update: { agent: "now" } });
     w.serve(VOTERS, {});
@@ -84,18 +85,18 @@ describe("what was written before one run is not all done in it", () => {
   });
 });
 
-test("between agreed and open nothing is restarted", async () => {
+test("no pod is restarted during a switchover", async () => {
   w.ask("act", switchover);
   expect(await taken(w)).toEqual(["transfer shop-0"]);
   w.change(STATIC);
-  w.serve(VOTERS); // What it says has not caught up with what it agreed to.
+  w.serve(VOTERS); // The primary's status does not show the accepted switchover yet.
   expect(await taken(w)).toEqual([]);
   expect(w.cluster().status?.rollout?.waitingFor).toBe("MySQLOperation act to hand over");
   w.lead("shop-2", 2);
   expect(await taken(w)).toEqual(["delete Pod retail/shop-1-0"]);
 });
 
-test("a forced rebuild counts no pod that goes down, whatever the leader has not noticed yet", async () => {
+test("a forced rebuild does not count a terminating pod towards quorum, even if the leader still does", async () => {
   const pod = w.kube.find("Pod retail/shop-2-0")!;
   w.kube.put({ ...pod, metadata: { ...pod.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
   w.ask("act", forced);
@@ -103,7 +104,7 @@ test("a forced rebuild counts no pod that goes down, whatever the leader has not
   expect(w.waits("act")).toBe("Waits for a majority of the voters without shop-1.");
 });
 
-test("one that does not serve is rebuilt although a rolling restart is to be done: it is what that waits for", async () => {
+test("an unready instance is rebuilt before the rolling restart that it blocks", async () => {
   w.change(STATIC);
   w.serve(VOTERS);
   w.agents.members.set("shop-1", { ...w.agents.members.get("shop-1")!, ready: false, phase: "cannot start" });
@@ -111,7 +112,7 @@ test("one that does not serve is rebuilt although a rolling restart is to be don
   expect(await taken(w)).toEqual(REBUILT);
 });
 
-describe("an agent on trial is away", () => {
+describe("while an agent is being updated", () => {
   beforeEach(async () => {
     release(w);
     w.change({ update: { agent: "now" } });
@@ -123,7 +124,7 @@ describe("an agent on trial is away", () => {
   test.each([
     ["still answers", () => undefined],
     ["does not answer, which the leader has not noticed", () => w.agents.members.delete("shop-2")],
-  ])("its former self %s: nobody else is renewed, restarted or rebuilt", async (_, play) => {
+  ])("no other instance is disrupted if the old agent %s", async (_, play) => {
     play();
     expect(await taken(w)).toEqual([]);
     w.change({ ...STATIC, update: { agent: "now" } });
@@ -132,18 +133,18 @@ describe("an agent on trial is away", () => {
     expect(w.waits("act")).toBe("Waits for shop-2 to run its new agent.");
   });
 
-  test("it runs: the next", async () => {
+  test("the next agent is updated once the new agent is running", async () => {
     runOld(w, ["shop-0", "shop-1"]);
     expect(await taken(w)).toEqual(["renew shop-1 new"]);
   });
 });
 
-/** Another release of Porpoise, with another agent. */
+/** Simulates a Porpoise upgrade that ships a new agent. */
 function release(world: PlayedOperations): void {
   world.ports = { ...world.ports, bundle: { code: Buffer.from("agent"), sha256: "new" } };
 }
 
-/** These run the former release's agent, the others this one's. */
+/** The named instances run the previous release's agent, and the others run the new one. */
 function runOld(world: PlayedOperations, names: readonly string[]): void {
   for (const name of VOTERS) {
     const sha256 = names.includes(name) ? "old" : "new";

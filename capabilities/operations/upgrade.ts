@@ -1,7 +1,7 @@
 /**
- * type upgrade: checks the data, writes spec.version, follows the rolling restart and verifies the result.
- * After a failure, a cancellation or a timeout it restores the former version, but only while the primary's
- * data are known to be unconverted (ADR 46).
+ * The upgrade operation checks the data, writes spec.version, tracks the rolling restart and verifies the
+ * result. After a failure, a cancellation or a timeout it restores the previous version, but only while the
+ * primary's data is known to be unconverted (ADR 46).
  */
 import { errorText } from "../../api/kinds/errorText";
 import { ANNOTATION } from "../../api/kinds/labels";
@@ -35,10 +35,10 @@ const REST = "restart the others";
 /** Its success records the point of no return. */
 const PRIMARY = "run the primary on the new version";
 const VERIFY = "verify the result";
-/** On record only when it comes to that, with the reason. */
+/** This step is added only for a rollback. Its message holds the reason. */
 const PUT_BACK = "put spec.version back";
 
-/** Of the spec; null = it is not there. */
+/** Fields of the cluster's spec. A null value means that the field is unset. */
 interface Named {
   readonly version?: string | null;
   readonly image?: string | null;
@@ -47,7 +47,7 @@ interface Named {
 interface WriteVersion {
   readonly do: "write";
   readonly spec: Named;
-  /** How the operation ends once the former values are back; absent = it writes those that were asked for. */
+  /** Set for a rollback: the outcome once the previous values are restored. */
   readonly end?: End;
 }
 
@@ -59,7 +59,7 @@ type Known = Situation & Facts;
 
 type Phase = StepNow["phase"];
 const NAMES = [CHECK, WRITE, TRIAL, REST, PRIMARY, VERIFY] as const;
-/** The last phase holds for all that follow. */
+/** The last phase also applies to all remaining steps. */
 const steps = (...phases: readonly [Phase, ...Phase[]]): readonly StepNow[] =>
   NAMES.map((name, at) => ({ name, phase: phases[at] ?? phases.at(-1) ?? "Pending" }));
 
@@ -105,7 +105,7 @@ const hasSucceeded = (situation: Situation, step: string): boolean =>
 const needsCheck = (situation: Situation): boolean =>
   !hasSucceeded(situation, CHECK) || wanted(situation).checkOnly === true;
 
-/** The series that ran when the operation began. With an image of the user's, the spec may name another. */
+/** The series that ran when the operation began. With a custom image, the spec may name a different one. */
 function formerSeries(situation: Situation): string {
   const { spec, status } = situation.cluster;
   const onRecord = beforeOf(situation, "series") ?? beforeOf(situation, "version");
@@ -228,7 +228,9 @@ function isPastReturn(situation: Situation): boolean {
     : restartedInstances(situation).some(({ name }) => name === leader?.name);
 }
 
-/** Needs evidence that the former version can open the data. The absence of a primary is none. */
+/**
+ * Requires evidence that the previous version can open the data. The absence of a primary is not evidence.
+ */
 function canRollBack(situation: Situation): boolean {
   if (isPastReturn(situation)) return false;
   const { all, leader } = situation.members;
@@ -257,7 +259,7 @@ function former(situation: Situation): Named {
   return { version: beforeOf(situation, "version") ?? null, ...image };
 }
 
-/** The reason is on record before the spec is as it was: nobody could find it out afterwards. */
+/** Records the reason before the spec is reverted, because it cannot be determined afterwards. */
 function rollBack(situation: Situation, now: readonly StepNow[], end: End): Decision<WriteVersion> {
   const spec = former(situation);
   if (!isAsked(situation) || isWrittenAs(situation, spec)) return { steps: now, end };
@@ -279,8 +281,8 @@ function rollBack(situation: Situation, now: readonly StepNow[], end: End): Deci
 }
 
 /**
- * Who has run the new series: each volume has a data dictionary of its own, and MySQL opens none that a newer
- * series has converted.
+ * Names the instances that may have run the new series. Each volume has its own data dictionary, and MySQL
+ * cannot open one that a newer series has converted.
  */
 function adviseRebuild(situation: Situation): string {
   // The rollout stops at the instance that it restarts first, so that one has to be rebuilt first.
@@ -304,7 +306,7 @@ function resumeRollback(situation: Known, result: string): Decision<WriteVersion
 const closed = (now: readonly StepNow[]): readonly StepNow[] =>
   now.map((step) => (step.name === PUT_BACK ? { ...step, phase: "Succeeded" } : step));
 
-/** Whoever writes the spec at this moment goes first, and this run comes again. */
+/** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */
 async function writeVersion(
   { kube, cluster }: Context,
   situation: Known,
