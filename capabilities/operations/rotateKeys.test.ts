@@ -42,7 +42,7 @@ test("key rotation records the request time and plans a restart of every member 
 test("key rotation annotates the cluster, and restarts no pod until every agent has received the request", () => {
   expect(rotate.next(situation({}, {}, {}))).toMatchObject({ effect: { do: "renewKeys", asked: ASKED } });
   const told = rotate.next(situation({ annotation: ASKED }, { asked: ASKED }, {}));
-  expect(told).toMatchObject({ waitsFor: "shop-1 to hear of it" });
+  expect(told).toMatchObject({ waitsFor: "shop-1 to receive the rotation request" });
   expect(told.restart).toBeUndefined();
   const heard = rotate.next(situation({ annotation: ASKED }, { asked: ASKED }, { asked: ASKED }));
   expect(heard.restart).toEqual(["shop-0", "shop-1"]);

@@ -38,16 +38,20 @@ function decide(situation: Situation): Decision<RenewKeys> {
   const { steps = [] } = situation.operation.status ?? {};
   const { annotations } = situation.cluster.metadata;
   if ((annotations?.[ANNOTATION.rotate] ?? "") < asked)
-    return { steps, effect: { do: "renewKeys", asked }, waitsFor: "the agents to hear of it" };
+    return {
+      steps,
+      effect: { do: "renewKeys", asked },
+      waitsFor: "the agents to receive the rotation request",
+    };
   const members = withData(situation);
   // A pod that restarts before its agent has received the request would keep its old keys.
   const deaf = members.filter(({ member }) => (member?.keyring?.asked ?? "") < asked);
-  if (deaf.length > 0) return { steps, waitsFor: `${listed(deaf)} to hear of it` };
+  if (deaf.length > 0) return { steps, waitsFor: `${listed(deaf)} to receive the rotation request` };
   const decision = restart.next(asRestart(situation));
   if (decision.end === undefined) return decision;
   const late = members.filter(({ member }) => (member?.keyring?.rotation ?? "") < asked);
-  if (late.length > 0) return { steps: decision.steps, waitsFor: `new master keys of ${listed(late)}` };
-  return { ...decision, end: succeeded(`${listed(members)} have new master keys.`) };
+  if (late.length > 0) return { steps: decision.steps, waitsFor: `new master keys on ${listed(late)}` };
+  return { ...decision, end: succeeded(`Rotated the master keys on ${listed(members)}.`) };
 }
 
 const listed = (members: readonly ObservedInstance[]): string => members.map(({ name }) => name).join(", ");

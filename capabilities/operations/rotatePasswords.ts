@@ -49,9 +49,7 @@ export const rotatePasswords: Procedure<Facts, RenewPasswords> = {
   isWhole: () => true,
   cancel: ({ operation }) => ({
     steps: operation.status?.steps ?? [],
-    end: cancelled(
-      "Cancelled: passwords that are being replaced already are new, the others are as they were.",
-    ),
+    end: cancelled("Cancelled. Password changes that were already requested will still complete."),
   }),
   act: ({ kube }, _, effect) => askForEach(kube, effect),
 };
@@ -63,23 +61,27 @@ function decide(situation: Situation & Facts): Decision<RenewPasswords> {
   const unknown = (accounts ?? []).filter((name) => !users.some((user) => accountName(user) === name));
   const steps = [{ name: STEP, phase: "Running" }] as const;
   if (unknown.length > 0)
-    return { steps, end: failed(`No MySQLUser makes a password for ${unknown.join(", ")}.`) };
+    return {
+      steps,
+      end: failed(
+        `Cannot rotate ${unknown.join(", ")}: only accounts of a MySQLUser with a generated password can be rotated.`,
+      ),
+    };
   const unasked = users.filter(({ metadata }) => (metadata.annotations?.[ANNOTATION.rotate] ?? "") < asked);
   const waiting = users.filter(({ status }) => (status?.passwordChangedAt ?? "") < asked);
-  const count =
-    users.length === 1 ? "1 account has a new password" : `${users.length} accounts have new passwords`;
+  const validity = discard === "manual" ? "until the next password change" : "during the grace period";
   if (waiting.length === 0)
     return {
       steps: [{ name: STEP, phase: "Succeeded" }],
       end: succeeded(
-        `${count}; the former ones work on ${discard === "manual" ? "until the next change" : "for a while"}.`,
+        `Rotated ${formatCount(users.length, "password")}. Previous passwords remain valid ${validity}.`,
       ),
     };
   const names = waiting.slice(0, 5).map(accountName).join(", ");
   const more = waiting.length > 5 ? ` and ${waiting.length - 5} more` : "";
   return {
     steps,
-    waitsFor: `new passwords of ${names}${more}`,
+    waitsFor: `new passwords for ${names}${more}`,
     ...(unasked.length > 0 && { effect: { do: "renewPasswords", users: unasked, asked, discard } }),
   };
 }

@@ -86,7 +86,7 @@ test("a custom procedure waits for its precondition and for earlier operations",
   ask("second");
   await w.run();
   expect(w.waits("first")).toBe("Waits for a primary to ring.");
-  expect(w.waits("second")).toBe("Waits for MySQLOperation first to end.");
+  expect(w.waits("second")).toBe("Waits for MySQLOperation first to finish.");
 });
 
 test("a custom procedure can be cancelled while it runs and while its cluster is paused", async () => {
@@ -126,5 +126,5 @@ test("a custom procedure fails when its cluster is stopped", async () => {
 test("an operation type without a procedure is rejected", async () => {
   w.ask("act", { type: "restart" });
   await w.run();
-  expect(w.status("act").result).toBe("spec.type: not supported yet; got restart.");
+  expect(w.status("act").result).toBe("spec.type: is not supported in this release; got restart.");
 });

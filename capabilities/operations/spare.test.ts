@@ -108,8 +108,8 @@ type Event = (w: SlowWorld) => Promise<unknown> | void;
 
 const events: fc.Arbitrary<[string, Event]> = fc.oneof(
   { weight: 6, arbitrary: fc.constant<[string, Event]>(["run", (w) => w.run()]) },
-  { weight: 2, arbitrary: fc.constant<[string, Event]>(["come back", (w) => w.comeBack()]) },
-  { weight: 2, arbitrary: fc.constant<[string, Event]>(["go on", (w) => w.goOn()]) },
+  { weight: 2, arbitrary: fc.constant<[string, Event]>(["re-create pods", (w) => w.comeBack()]) },
+  { weight: 2, arbitrary: fc.constant<[string, Event]>(["advance agents", (w) => w.goOn()]) },
   { weight: 2, arbitrary: fc.constant<[string, Event]>(["release", (w) => w.release()]) },
   {
     weight: 2,

@@ -36,14 +36,14 @@ export const RIGHTS: readonly Right[] = [
     apiVersion: API_VERSION,
     kinds: [MYSQLOPERATION_KIND],
     verbs: ["get", "list", "watch", "patch", "delete"],
-    why: "carries each out once; deletes expired ones (`ttl`)",
+    why: "runs operations and deletes them when their `ttl` expires",
   },
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLOPERATION_KIND],
     part: "status",
     verbs: ["patch"],
-    why: "reports progress and result",
+    why: "reports the progress and result of operations",
   },
 ];
 

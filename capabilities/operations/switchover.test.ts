@@ -30,7 +30,7 @@ test("requests the switchover once, and records the result, duration and event w
     phase: "Succeeded",
     progress: "2/2",
     duration: "2s",
-    result: "shop-0 -> shop-2 in term 2; open 0.21 s after the election began.",
+    result: "Switched over from shop-0 to shop-2 in term 2. Writes resumed 0.21 s after the election began.",
   });
   const conditions = w
     .status("act")
@@ -101,7 +101,7 @@ test("does not repeat the switchover when the controller restarts before recordi
   expect(asked()).toEqual(["transfer shop-0"]);
   expect(w.status("act")).toMatchObject({
     phase: "Succeeded",
-    result: expect.stringMatching(/^shop-0 -> shop-1/),
+    result: expect.stringMatching(/^Switched over from shop-0 to shop-1/),
   });
 });
 
@@ -113,7 +113,7 @@ test("a rejection that follows an unanswered request does not fail the switchove
   };
   w.ask("act", { type: "switchover" });
   await w.run();
-  expect(w.waits("act")).toBe("Waits for an answer: no answer in time.");
+  expect(w.waits("act")).toBe("Waits for the primary to confirm the switchover: no answer in time.");
   agents.transfer = transfer;
   agents.transferAnswer = { accepted: false, reason: "shop-0 is quiescing; try again when it is open" };
   await w.run();
@@ -130,7 +130,7 @@ test("a switchover fails and names the new primary when a different instance is 
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
-    result: "The hand-over from term 1 did not hold: shop-1 leads in term 2, not shop-2.",
+    result: "The switchover that started in term 1 failed: shop-1 was elected in term 2 instead of shop-2.",
   });
 });
 
@@ -139,7 +139,9 @@ test("an accepted switchover fails if the primary has not changed after 30 secon
   await w.run();
   w.nowMs += 31_000;
   await w.run();
-  expect(w.status("act").result).toMatch(/^shop-0 agreed to hand over, but still leads in term 1/);
+  expect(w.status("act").result).toMatch(
+    /^shop-0 accepted the switchover but is still the primary in term 1/,
+  );
 });
 
 test("a switchover waits for a primary until it times out", async () => {
@@ -147,12 +149,12 @@ test("a switchover waits for a primary until it times out", async () => {
   w.ask("act", { type: "switchover", timeout: "1m" });
   await w.run();
   expect(w.status("act").phase).toBe("Queued");
-  expect(w.waits("act")).toBe("Waits for a primary to hand over.");
+  expect(w.waits("act")).toBe("Waiting for a primary.");
   w.nowMs += 60_000;
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
-    result: "Not begun within 1m: waited for a primary to hand over.",
+    result: "Timed out after 1m while waiting for a primary. The operation never started.",
   });
   expect(w.status("act").conditions?.[1]?.reason).toBe("TimedOut");
 });
@@ -169,17 +171,17 @@ test("a switchover completes if it is cancelled after the primary has accepted i
 });
 
 test("a switchover waits for a long transaction, and records it if it is interrupted", async () => {
-  const reason = "what connection 5 has done in 83 s, would be lost; it has 60 s more to end";
+  const reason = "the transaction of connection 5 has 60 s left to finish";
   w.agents.transferAnswer = { accepted: false, waits: true, reason };
   w.ask("act", { type: "switchover" });
   await w.run();
   await w.run();
   expect(w.steps("act")).toEqual(["hand over Pending", "open Pending"]);
-  expect(w.waits("act")).toBe(`Waits for a good moment: ${reason}.`);
-  w.agents.transferAnswer = { accepted: true, term: 1, loses: "what connection 5 has done in 143 s" };
+  expect(w.waits("act")).toBe(`Waits for a safe point to switch over: ${reason}.`);
+  w.agents.transferAnswer = { accepted: true, term: 1, loses: "the transaction of connection 5" };
   await w.run();
   w.lead("shop-1", 2);
   await w.run();
   expect(w.status("act")).toMatchObject({ phase: "Succeeded" });
-  expect(w.status("act").steps?.[0]?.message).toBe("lost: what connection 5 has done in 143 s");
+  expect(w.status("act").steps?.[0]?.message).toBe("Interrupted: the transaction of connection 5");
 });

@@ -33,7 +33,7 @@ interface Transfer {
 
 export const switchover: Procedure<object, Transfer> = {
   begin({ members: { leader } }) {
-    if (!leader) return { waitsFor: "a primary to hand over" };
+    if (!leader) return { waitsFor: "a primary" };
     const steps: StepNow[] = [
       { name: HAND_OVER, phase: "Pending" },
       { name: OPEN, phase: "Pending" },
@@ -47,7 +47,7 @@ export const switchover: Procedure<object, Transfer> = {
   isWhole: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
   cancel(situation) {
     if (recorded(situation, HAND_OVER)?.phase !== "Pending") return switchover.next(situation);
-    const end = cancelled("Cancelled before the primary was asked to hand over.");
+    const end = cancelled("Cancelled before the switchover started.");
     return { steps: situation.operation.status?.steps ?? [], end };
   },
   async act(context, situation, effect) {
@@ -84,13 +84,14 @@ function isOnItsWay(situation: Situation): boolean {
 function awaitOther(situation: Situation, primary: MemberStatus): Decision<Transfer> {
   const waiting = { steps: steps("Succeeded", "Running", lost(situation)), waitsFor: "another to lead" };
   if (askedMs(situation) < HANDING_OVER_MAX_MS) return waiting;
-  const still = `still leads ${inTerm(primary)}: ${primary.phase}`;
-  return { ...waiting, end: failed(`${primary.name} agreed to hand over, but ${still}.`) };
+  const result = `${primary.name} accepted the switchover but is still the primary ${inTerm(primary)} (${primary.phase}).`;
+  return { ...waiting, end: failed(result) };
 }
 
 function ask(situation: Situation, primary: MemberStatus): Decision<Transfer> {
   const leader = situation.instances.find(({ name }) => name === primary.name);
-  if (!leader) return { steps: steps("Running", "Pending"), waitsFor: `${primary.name} to be seen` };
+  if (!leader)
+    return { steps: steps("Running", "Pending"), waitsFor: `the pod of ${primary.name} to be found` };
   const { settling } = situation;
   if (settling !== undefined && recorded(situation, HAND_OVER)?.phase === "Pending")
     return { steps: steps("Pending", "Pending"), waitsFor: settling };
@@ -114,15 +115,15 @@ function outcome(situation: Situation, primary: MemberStatus): Decision<Transfer
   const { to } = situation.operation.spec.switchover ?? {};
   const isRight = to === undefined ? primary.name !== from : primary.name === to;
   if (isRight) {
-    const what = `${from} -> ${primary.name} ${inTerm(primary)}`;
+    const what = `Switched over from ${from} to ${primary.name} ${inTerm(primary)}`;
     return {
       steps: steps("Succeeded", "Succeeded", lost(situation)),
       end: succeeded(`${what}${electionOf(primary)}.`),
     };
   }
-  const where = primary.name === from ? `${from} leads again` : `${primary.name} leads`;
-  const wanted = to === undefined ? "" : `, not ${to}`;
-  const before = `The hand-over from term ${beforeOf(situation, "term") ?? 0} did not hold`;
+  const where = primary.name === from ? `${from} was re-elected` : `${primary.name} was elected`;
+  const wanted = to === undefined ? "" : ` instead of ${to}`;
+  const before = `The switchover that started in term ${beforeOf(situation, "term") ?? 0} failed`;
   return {
     steps: steps("Succeeded", "Failed", lost(situation)),
     end: failed(`${before}: ${where} ${inTerm(primary)}${wanted}.`),
@@ -132,7 +133,7 @@ function outcome(situation: Situation, primary: MemberStatus): Decision<Transfer
 /** Uses the duration that the new primary measured. */
 function electionOf(primary: MemberStatus): string {
   const ms = openedInMs(primary);
-  return ms === undefined ? "" : `; open ${(ms / 1_000).toFixed(2)} s after the election began`;
+  return ms === undefined ? "" : `. Writes resumed ${(ms / 1_000).toFixed(2)} s after the election began`;
 }
 
 type Answer =
@@ -140,6 +141,7 @@ type Answer =
   | {
       readonly accepted: false;
       readonly why: string;
+      /** Whether the agent responded. */
       readonly heard: boolean;
       /** The primary postponed the switchover and has not changed anything yet. */
       readonly waits?: true;
@@ -148,7 +150,8 @@ type Answer =
 async function transfer(context: Context, { operation }: Situation, { from, to }: Transfer): Promise<Answer> {
   const { credentials } = context.observed;
   const address = addressOf(context, from);
-  if (!credentials || !address) return { accepted: false, heard: false, why: `${from.name} has no address` };
+  if (!credentials || !address)
+    return { accepted: false, heard: false, why: `${from.name} has no IP address` };
   const reason = `MySQLOperation ${operation.metadata.name}`;
   const wanted = { reason, spare: true, ...(to !== undefined && { to }) };
   try {
@@ -162,14 +165,18 @@ async function transfer(context: Context, { operation }: Situation, { from, to }
 
 function transferred(situation: Situation, answer: Answer): Decision<Transfer> {
   if (answer.accepted) {
-    const message = answer.loses === undefined ? undefined : `lost: ${answer.loses}`;
+    const message = answer.loses === undefined ? undefined : `Interrupted: ${answer.loses}`;
     return { steps: steps("Succeeded", "Running", message), waitsFor: "another to lead" };
   }
-  if (answer.waits) return { steps: steps("Pending", "Pending"), waitsFor: `a good moment: ${answer.why}` };
+  if (answer.waits)
+    return { steps: steps("Pending", "Pending"), waitsFor: `a safe point to switch over: ${answer.why}` };
   // If an earlier request got no response, a rejection may only mean that the transfer is already in
   // progress.
   const wasUnheard = recorded(situation, HAND_OVER)?.message !== undefined;
   if (answer.heard && (!wasUnheard || askedMs(situation) > HANDING_OVER_MAX_MS))
     return { steps: steps("Failed", "Skipped", answer.why), end: failed(`${answer.why}.`, "Refused") };
-  return { steps: steps("Running", "Pending", answer.why), waitsFor: `an answer: ${answer.why}` };
+  return {
+    steps: steps("Running", "Pending", answer.why),
+    waitsFor: `the primary to confirm the switchover: ${answer.why}`,
+  };
 }

@@ -68,7 +68,7 @@ describe("a forced promotion", () => {
     w.ask("act", { type: "promote", promote: { mode: "forced" } });
     await runs(2);
     expectNothingDone(
-      /after 2026-11-21T11:59:00.000Z, which is \d+ s ago. Known to be missing: 2 transactions \(e.+:8-9\). When it returns .+ acceptDataLoss: true/,
+      /after 2026-11-21T11:59:00.000Z \(\d+ s ago\). Known to be missing: 2 transactions \(e.+:8-9\). If the source comes back, .+ acceptDataLoss: true/,
     );
   });
 
@@ -76,17 +76,19 @@ describe("a forced promotion", () => {
     eastAnswers();
     w.ask("act", FORCED);
     await runs(2);
-    expectNothingDone(/^east\/shop answers, and shop-1 takes writes/);
+    expectNothingDone(/^east\/shop is reachable, and its primary shop-1 accepts writes/);
   });
 
   test("is rejected while transactions arrive from a source that the controller cannot reach", async () => {
     site({ ...SILENT, silentMs: 3_000 });
     w.ask("act", FORCED);
     await runs(2);
-    expect(w.waits("act")).toBe("Waits for nothing to come from east/shop for 12 s.");
+    expect(w.waits("act")).toBe(
+      "Waiting for 12 s without any transaction from east/shop, to confirm that it is down.",
+    );
     w.nowMs += 60_000;
     await runs(2);
-    expectNothingDone(/still arrive/);
+    expectNothingDone(/still arriving/);
   });
 
   test("does not depose a cluster that does not allow this namespace or has a different cluster ID", async () => {
@@ -94,12 +96,12 @@ describe("a forced promotion", () => {
     w.kube.put({ ...before, spec: { ...before.spec, trustedNamespaces: [] } } as MySQLCluster);
     w.ask("act", FORCED);
     await runs(2);
-    expectNothingDone(/does not admit retail/);
+    expectNothingDone(/does not allow namespace retail/);
     w.kube.put(before);
     site({ ...SILENT, writer: "cccccccc-0000-4000-8000-000000000001" });
     w.ask("again", FORCED);
     await runs(2);
-    expect(w.status("again").result).toMatch(/^east\/shop is not cluster c/);
+    expect(w.status("again").result).toMatch(/cluster ID c.+, but east\/shop has a different ID/);
     expect(depositionOf(east())).toBeUndefined();
   });
 
@@ -154,7 +156,7 @@ describe("a forced promotion", () => {
         { epoch: 3, writer, by: "retail/shop" },
       ],
     ]);
-    expect(w.waits("act")).toBe("Waits for it to execute 40 transactions that have arrived.");
+    expect(w.waits("act")).toBe("Waiting for the primary to apply 40 received transactions.");
     w.startAnew();
     await w.sweep();
     w.cancel("act");
@@ -165,7 +167,9 @@ describe("a forced promotion", () => {
     await runs(2);
     expect(w.status("act")).toMatchObject({
       phase: "Succeeded",
-      result: expect.stringMatching(/^retail\/shop takes writes. What may be lost: .+:8-9/),
+      result: expect.stringMatching(
+        /^Promoted retail\/shop: it now accepts writes. What may be lost: .+:8-9/,
+      ),
     });
     expect(east().spec.replicaOf).toEqual({ cluster: "shop", namespace: "retail" });
     expect(w.cluster().spec.replicaOf ?? null).toBeNull();

@@ -68,9 +68,11 @@ export const takeByForce: Procedure<Facts, Effect> = {
     const { cluster, members, other } = situation;
     const { phase, epoch = 0, writer } = members.leader?.site ?? {};
     const source = sourceOf(situation);
-    if (!members.leader) return { waitsFor: "a primary here" };
+    if (!members.leader) return { waitsFor: "this cluster to have a primary" };
     if ((phase !== "follows" && phase !== "returns") || writer === undefined || source === "")
-      return { waitsFor: "it to be a follower: it takes writes, or has never followed" };
+      return {
+        waitsFor: "this cluster to become a replica (it already accepts writes, or has never replicated)",
+      };
     const known = [cluster, other.cluster].map((one) => (one && depositionOf(one)?.epoch) ?? 0);
     const theirs = [...other.answers.map(({ site }) => site), other.far?.status].map(
       (site) => site?.epoch ?? 0,
@@ -83,7 +85,7 @@ export const takeByForce: Procedure<Facts, Effect> = {
   cancel: (situation) =>
     isBegun(situation)
       ? take(situation)
-      : { steps: steps("Skipped", "Skipped"), end: cancelled("Cancelled: nothing was given up.") },
+      : { steps: steps("Skipped", "Skipped"), end: cancelled("Cancelled. No data was discarded.") },
   act: (context, situation, effect) =>
     effect === "take" ? order(context, situation) : changePlaces(context, situation),
 };
@@ -100,24 +102,27 @@ function ask(situation: Now): Decision<Effect> {
     whyNotLost(other, { own: cluster, writer: formerWriterOf(situation) }) ?? situation.thirdWriter;
   if (obstacle !== undefined) return refused(obstacle);
   const { leader } = members;
-  if (!leader?.site) return { steps: steps("Running", "Pending"), waitsFor: "a primary here" };
+  if (!leader?.site)
+    return { steps: steps("Running", "Pending"), waitsFor: "this cluster to have a primary" };
   // The replication link may reach a source that the controller cannot reach.
   if ((leader.site.silentMs ?? Infinity) < SILENT_MS && openMembers(other.answers).length === 0) {
     // Transactions keep arriving from an archive even after its cluster is lost.
     const isOver =
       !leader.site.archive && now.getTime() - Date.parse(operation.status?.startTime ?? "") > LISTENING_MS;
     return isOver
-      ? refused(`Transactions of ${source} still arrive: it is not lost. Stop it first.`)
+      ? refused(
+          `Transactions are still arriving from ${source}, so it is still running. Stop it before you force a promotion.`,
+        )
       : {
           steps: steps("Running", "Pending"),
-          waitsFor: `nothing to come from ${source} for ${SILENT_MS / 1_000} s`,
+          waitsFor: `${SILENT_MS / 1_000} s without any transaction from ${source}, to confirm that it is down`,
         };
   }
   const loss = lossOf(leader, other, now);
   if (operation.spec.promote?.acceptDataLoss === true)
     return { steps: steps("Succeeded", "Running", loss), effect: "take" };
-  const how = `Bring ${source} back, or ask again with acceptDataLoss: true.`;
-  return refused(`${name} can take the writes. What may be lost: ${loss} ${how}`, loss);
+  const how = `Bring ${source} back, or retry with acceptDataLoss: true.`;
+  return refused(`${name} can be promoted. What may be lost: ${loss} ${how}`, loss);
 }
 
 const lossIn = (situation: Situation): string | undefined => recorded(situation, ASK)?.message;
@@ -128,7 +133,9 @@ function take(situation: Now): Decision<Effect> {
   if (phase !== "writes" || taken?.epoch !== epochOf(situation))
     return { steps: steps("Succeeded", "Running", loss), effect: "take" };
   const { name, namespace } = situation.cluster.metadata;
-  const end = succeeded(`${namespace}/${name} takes writes. What may be lost: ${loss ?? ""}`);
+  const end = succeeded(
+    `Promoted ${namespace}/${name}: it now accepts writes. What may be lost: ${loss ?? ""}`,
+  );
   return { steps: steps("Succeeded", "Succeeded", loss), effect: "change places", end };
 }
 
@@ -158,12 +165,14 @@ async function order(context: Context, situation: Now): Promise<Decision<Effect>
   const rival = await recordTakeover(context, situation);
   if (rival !== undefined) return refused(rival);
   const leader = members.leader && ownLeader(context, members.leader.name);
-  if (!leader) return waits("a primary here");
+  if (!leader) return waits("this cluster to have a primary");
   try {
     const { missing } = await leader.order({ do: "take", epoch });
-    return waits(missing === 0 ? "it to open" : `it to execute ${missing} transactions that have arrived`);
+    return waits(
+      missing === 0 ? "it to open" : `the primary to apply ${formatCount(missing, "received transaction")}`,
+    );
   } catch (error) {
-    return waits(`its primary: ${errorText(error)}`);
+    return waits(`the primary to accept the request: ${errorText(error)}`);
   }
 }
 

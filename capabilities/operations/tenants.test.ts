@@ -130,7 +130,7 @@ describe("a forged rebuild status", () => {
     expect(claims()).toBe(3);
     expect(w.status("act")).toMatchObject({
       phase: "Failed",
-      result: "shop-0 is the primary: switch over first.",
+      result: "shop-0 cannot be rebuilt because it is the primary. Switch over first.",
     });
   });
 
@@ -140,7 +140,9 @@ describe("a forged rebuild status", () => {
     w.forge("act", record("shop-2"));
     await w.run();
     expect(claims()).toBe(3);
-    expect(w.status("act").result).toBe("shop-2 is the last good copy: repair another first.");
+    expect(w.status("act").result).toBe(
+      "shop-2 may hold the last good copy of the data. Repair another instance first.",
+    );
   });
 
   test("does not delete the volume of an instance that is needed for quorum", async () => {
@@ -176,7 +178,9 @@ describe("a forged rebuild status", () => {
     });
     await w.run();
     expect(w.deleted("Pod")).toEqual([]);
-    expect(w.waits("act")).toBe("Waits for a person: shop-0 is the primary: switch over first.");
+    expect(w.waits("act")).toBe(
+      "Waiting for manual intervention: shop-0 cannot be rebuilt because it is the primary. Switch over first.",
+    );
   });
 });
 
@@ -188,7 +192,9 @@ test("an operation's timeout is capped at seven days", async () => {
   expect(w.status("act").phase).toBe("Queued");
   w.nowMs += 1_000;
   await w.run();
-  expect(w.status("act").result).toBe("Not begun within 7d: waited for a primary to hand over.");
+  expect(w.status("act").result).toBe(
+    "Timed out after 7d while waiting for a primary. The operation never started.",
+  );
 });
 
 test("with a long queue, only the running operation and the oldest ones are read", async () => {

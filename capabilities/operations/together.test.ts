@@ -122,8 +122,8 @@ describe("while an agent is being updated", () => {
   });
 
   test.each([
-    ["still answers", () => undefined],
-    ["does not answer, which the leader has not noticed", () => w.agents.members.delete("shop-2")],
+    ["still responds", () => undefined],
+    ["is down but still counted by the leader", () => w.agents.members.delete("shop-2")],
   ])("no other instance is disrupted if the old agent %s", async (_, play) => {
     play();
     expect(await taken(w)).toEqual([]);

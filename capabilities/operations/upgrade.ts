@@ -140,7 +140,9 @@ function next(situation: Known): Decision<WriteVersion> {
   if (needsCheck(situation)) return judgeCheck(situation);
   if (isAsked(situation)) return follow(situation);
   if (hasSucceeded(situation, WRITE)) {
-    const end = failed(`Somebody set spec.version to ${situation.cluster.spec.version} meanwhile.`);
+    const end = failed(
+      `Another client set spec.version to ${situation.cluster.spec.version} during the operation.`,
+    );
     return { steps: steps("Succeeded", "Succeeded", "Failed", "Skipped"), end };
   }
   return { steps: steps("Succeeded", "Running", "Pending"), effect: { do: "write", spec: asked(situation) } };
@@ -153,14 +155,16 @@ function judgeCheck(situation: Known): Decision<WriteVersion> {
   if ("waitsFor" in check)
     return check.needsCurrentAgents && checkOnly === true
       ? refuse(
-          "The agents are of an older release, which lacks some checks. Set spec.update.agent: now, and check again.",
+          "The agents are from an older release that lacks some checks. Set spec.update.agent: now, and check again.",
         )
       : { steps: steps("Running", "Pending"), ...check };
   if (check.problems.length > 0) return refuse(describeProblems(cluster, version, check.problems));
-  if (checkOnly !== true) return { steps: steps("Succeeded", "Pending"), waitsFor: "its turn" };
+  if (checkOnly !== true) return { steps: steps("Succeeded", "Pending"), waitsFor: "the upgrade to start" };
   return {
     steps: steps("Succeeded", "Skipped"),
-    end: succeeded(`Nothing that ${cluster.metadata.name} uses is gone in MySQL ${version}.`),
+    end: succeeded(
+      `The upgrade check passed: ${cluster.metadata.name} uses no features that were removed in MySQL ${version}.`,
+    ),
   };
 }
 
@@ -174,7 +178,10 @@ function follow(situation: Known): Decision<WriteVersion> {
   const now = rolloutSteps(situation);
   if (failure !== undefined && canRollBack(situation)) return rollBack(situation, now, failed(`${failure}.`));
   const unfit = members.all.map((one) => lacks(one, situation)).find((why) => why !== undefined);
-  const waitsFor = failure ?? cluster.status?.rollout?.waitingFor ?? unfit ?? "the next restart";
+  const waitsFor =
+    failure === undefined
+      ? (cluster.status?.rollout?.waitingFor ?? unfit ?? "the next restart")
+      : `an instance to recover (${failure})`;
   return { steps: now, waitsFor };
 }
 
@@ -197,7 +204,7 @@ function verify(situation: Known): Decision<WriteVersion> {
   }));
   const wrong = running.find(({ reported }) => !isVersion(reported, version));
   if (wrong?.reported !== undefined) {
-    const result = `${wrong.name} runs MySQL ${wrong.reported}, not ${version}. Name an image of ${version}, or correct spec.version.`;
+    const result = `${wrong.name} runs MySQL ${wrong.reported}, not ${version}. Specify an image that contains MySQL ${version}, or correct spec.version.`;
     return {
       steps: steps("Succeeded", "Succeeded", "Succeeded", "Succeeded", "Failed"),
       end: failed(result),
@@ -206,10 +213,10 @@ function verify(situation: Known): Decision<WriteVersion> {
   if (wrong) return { steps: rolloutSteps(situation), waitsFor: `${wrong.name} to report its version` };
   if ("waitsFor" in check) return { steps: now, ...check };
   const versions = [...new Set(running.map(({ reported }) => reported))].join(" and ");
-  const result = `Every instance runs MySQL ${versions}; before: ${beforeOf(situation, "version")}.`;
+  const result = `Every instance now runs MySQL ${versions} (previously ${beforeOf(situation, "version")}).`;
   return check.problems.length === 0
     ? { steps: steps("Succeeded"), end: succeeded(result) }
-    : { steps: now, end: failed(`${result} But ${describeProblems(cluster, version, check.problems)}`) };
+    : { steps: now, end: failed(`${result} However, ${describeProblems(cluster, version, check.problems)}`) };
 }
 
 /** Whether any instance has ever been seen running the new version. */
@@ -264,16 +271,16 @@ function rollBack(situation: Situation, now: readonly StepNow[], end: End): Deci
   const spec = former(situation);
   if (!isAsked(situation) || isWrittenAs(situation, spec)) return { steps: now, end };
   if (isPastReturn(situation)) {
-    const result = `${end.result} The primary runs ${wanted(situation).version} already, so the spec stays: the way back is a backup.`;
+    const result = `${end.result} The primary already runs MySQL ${wanted(situation).version}, so the spec was not reverted. To downgrade, restore a backup.`;
     return { steps: now, end: { ...end, result } };
   }
   if (!canRollBack(situation))
-    return { steps: now, waitsFor: "a primary, to know whether a rollback is safe" };
+    return { steps: now, waitsFor: "a primary, to determine whether a rollback is safe" };
   const back = [
-    `version ${spec.version}`,
-    ...(spec.image === undefined ? [] : [`image ${spec.image ?? "(none)"}`]),
+    `spec.version to ${spec.version}`,
+    ...(spec.image === undefined ? [] : [`spec.image to ${spec.image ?? "(none)"}`]),
   ];
-  const result = `${end.result} Put back: ${back.join(", ")}.${adviseRebuild(situation)}`;
+  const result = `${end.result} Reverted ${back.join(" and ")}.${adviseRebuild(situation)}`;
   return {
     steps: [...now, { name: PUT_BACK, phase: "Running", message: result }],
     effect: { do: "write", spec, end: { ...end, result } },
@@ -289,8 +296,8 @@ function adviseRebuild(situation: Situation): string {
   const names = restartOrder(restartedInstances(situation)).map(({ name }) => name);
   if (!isMajor(situation) || names.length === 0) return "";
   const hasDonor = names.length < dataInstances(situation).length;
-  const remedy = hasDonor ? `kubectl porpoise rebuild ${names.join(" ")}` : "restore a backup.";
-  return ` ${names.join(", ")} may have converted its data: if it does not start, ${remedy}`;
+  const remedy = hasDonor ? `run: kubectl porpoise rebuild ${names.join(" ")}` : "restore a backup.";
+  return ` The data on ${names.join(", ")} may already be converted. If mysqld does not start, ${remedy}`;
 }
 
 /** The rollback is on record, but writing the spec may have failed, and the primary may have changed since. */
