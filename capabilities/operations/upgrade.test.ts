@@ -1,4 +1,4 @@
-/** Type upgrade: whole runs of the controller. */
+/** Tests the upgrade operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { VOTERS } from "../../testkit/controller/playedCluster";
@@ -16,7 +16,7 @@ const ask = (more: object = {}): void =>
 const spec = () => ({ version: w.cluster().spec.version, image: w.cluster().spec.image });
 const restarted = () => w.deleted("Pod").map((call) => /shop-\d/.exec(call)?.[0]);
 
-/** Runs of the controller, Kubernetes and the agents in turn; who is asked to hand over does. */
+/** Runs the controller, Kubernetes and the agents in turn. A requested switchover always succeeds. */
 async function go(runs: number, ill: (name: string) => Partial<MemberStatus> = () => ({})): Promise<void> {
   for (let run = 0; run < runs; run += 1) {
     await w.run();
@@ -30,7 +30,7 @@ async function go(runs: number, ill: (name: string) => Partial<MemberStatus> = (
   }
 }
 
-test("writes version and image, and ends when every instance runs it, the former primary last", async () => {
+test("upgrade sets the version and image, restarts the former primary last, and succeeds when all instances run it", async () => {
   ask();
   await w.run();
   await w.run();
@@ -45,7 +45,7 @@ test("writes version and image, and ends when every instance runs it, the former
   });
 });
 
-test("the first does not start with it: the former image is back, and that one alone restarts again", async () => {
+test("upgrade rolls back when the first instance fails to start, and restarts only that instance again", async () => {
   ask();
   await w.run();
   await w.run();
@@ -73,7 +73,7 @@ test("the first does not start with it: the former image is back, and that one a
   expect(w.cluster().status?.phase).toBe("Ready");
 });
 
-test("cancelled before the primary has it: as it was", async () => {
+test("upgrade rolls back when it is cancelled before the primary is upgraded", async () => {
   ask();
   await w.run();
   await w.run();
@@ -94,7 +94,7 @@ test.each([
   },
   { name: "nothing is", gone: [], phase: "Succeeded", says: /^Nothing that shop uses is gone/ },
   { name: "an old agent", gone: undefined, phase: "Failed", says: /update\.agent: now/ },
-])("checkOnly writes nothing, and says: $name", async ({ gone, phase, says }) => {
+])("checkOnly leaves the spec unchanged and reports $name", async ({ gone, phase, says }) => {
   w.agents.gone = gone;
   w.kube.put({ ...w.cluster(), status: { ...w.cluster().status, version: "8.4.2" } } as never);
   for (const [name, member] of w.agents.members)

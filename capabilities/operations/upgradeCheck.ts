@@ -13,7 +13,10 @@ import type { Observed, UpgradeCheck } from "../run/observed";
 import { HELD_MS } from "../run/pace";
 import { good, stuck } from "../run/status/facts";
 
-/** Asks the primary, or a caught-up replica if the primary's agent is of a release that lacks some checks. */
+/**
+ * Queries the primary, or a caught-up replica if the primary's agent is from a release that lacks some
+ * checks.
+ */
 export async function checkUpgrade(context: Context, series: string): Promise<UpgradeCheck> {
   const { agents, cluster, members, observed } = context;
   const primary = members.all.find(({ name }) => name === members.leader?.name);
@@ -63,7 +66,9 @@ async function reconcileUpgradeCheck(context: Context): Promise<Partial<Observed
   return { upgradeCheck: check };
 }
 
-/** Comes after members, and before rollout, which replaces the agents if the check needs that. */
+/**
+ * Runs after the members reconciler and before the rollout, which updates the agents if the check needs that.
+ */
 export const upgradeCheckReconciler: Reconciler = {
   name: "upgradeCheck",
   reconcile: reconcileUpgradeCheck,

@@ -1,10 +1,13 @@
-/** Whether an instance does not come up with the version that it was restarted for. Pure. */
+/** Detects an instance that fails to start on the new version. Pure. */
 import { doing, type ObservedInstance } from "../cluster/instance";
 
-/** A registry that is away for a moment, a start that is tried again. */
+/** Allows for a brief registry outage or a retried start. */
 const PATIENCE_MS = 60_000;
 
-/** Its name and why, in Kubernetes' or MySQL's words; undefined = it serves, or is on its way. */
+/**
+ * Names the instance and quotes the error from Kubernetes or MySQL. Returns undefined if it is ready or still
+ * starting.
+ */
 export function failureOf(instance: ObservedInstance, now: Date): string | undefined {
   const { name, pod, member } = instance;
   const ageMs = now.getTime() - Date.parse(pod?.createdAt ?? "");

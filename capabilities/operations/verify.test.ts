@@ -1,4 +1,4 @@
-/** Type verify: whole runs of the controller. */
+/** Tests the verify operation through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import { PlayedOperations } from "../../testkit/controller/playedOperations";
 import type { VerifyReport } from "../../api/wire/verification";
@@ -15,7 +15,7 @@ function found(more: Partial<VerifyReport>): void {
 const DIFFERENT = { table: "app.orders", part: "id above 1000 up to 2000", what: "shop-2 has other values" };
 const SKIPPED = { table: "app.log", part: "the whole table", what: "has no primary key" };
 
-test("the leader is asked until it is done", async () => {
+test("verify polls the primary until the comparison is complete", async () => {
   w.ask("same", { type: "verify" });
   found({ tablesDone: 1, rows: 17, at: "app.orders" });
   await w.run();
@@ -46,7 +46,7 @@ test.each<[string, Partial<VerifyReport>, string]>([
   expect(w.status("same")).toMatchObject({ phase: "Failed", result });
 });
 
-test("an agent of an older release: refused, with what to do", async () => {
+test("verify is rejected with a remedy when the agent is from an older release", async () => {
   w.agents.compared = "old";
   w.ask("same", { type: "verify" });
   await w.run();

@@ -1,6 +1,7 @@
 /**
- * type verify: the leader's agent compares the tables on all instances (agent/verify), and is asked how far
- * it is. It goes on only while it is asked; after an election the next leader begins anew.
+ * The verify operation polls the primary's agent, which compares the tables on all instances (agent/verify).
+ * The comparison continues only while it is polled. After an election, the new primary starts again from the
+ * beginning.
  */
 import type { VerifyFinding, VerifyReport, VerifyRequest } from "../../api/wire/verification";
 import { addressOf, OldAgent } from "../../agentClient/agents";
@@ -19,7 +20,7 @@ import {
 import type { StepNow } from "./record";
 
 const COMPARE = "compare";
-/** More of them are counted. */
+/** Further findings are only counted. */
 const SHOWN_MAX = 10;
 
 interface Ask {
@@ -39,7 +40,7 @@ export const verify: Procedure<object, Ask> = {
     members.leader
       ? { steps: step("Running"), effect: { do: "ask" } }
       : { steps: step("Running"), waitsFor: "a primary" },
-  isWhole: () => true, // It reads.
+  isWhole: () => true, // The operation only reads data.
   cancel({ operation }) {
     const { steps = [] } = operation.status ?? {};
     const amount = steps[0]?.message;
@@ -64,7 +65,7 @@ async function ask(context: Context, situation: Situation): Promise<Decision<Ask
   }
 }
 
-/** While it follows a server outside, that is what it is compared with. */
+/** During a migration, the cluster is compared with the external source. */
 function requestOf({ operation: { metadata, spec }, cluster, members }: Situation): VerifyRequest {
   const outside = movesIn(cluster.spec) && members.leader?.site?.phase === "follows";
   const { databases = outside ? cluster.spec.replicaOf?.databases : undefined } = spec.verify ?? {};

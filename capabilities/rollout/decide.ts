@@ -1,7 +1,7 @@
 /**
- * The next step of a rolling restart (architecture.md, Rolling changes): learners, the witness, the replicas,
- * one at a time, each awaited until it follows closely again; then leadership is handed over; then the former
- * primary. Never while the cluster lacks a member. Pure.
+ * Decides the next step of a rolling restart (architecture.md, Rolling changes). Learners, the witness and
+ * the replicas restart one at a time, and each has to catch up before the next. A switchover follows, and the
+ * former primary restarts last. The rollout waits while a member is unavailable. Pure.
  */
 import { isAwaited, isBlocked } from "../run/blocked";
 import { commandedNow, restartable } from "../run/requestedRestarts";
@@ -14,27 +14,27 @@ import { AT_ONCE, holdOf, type Pace } from "./pace";
 export interface RolloutInput {
   readonly members: Members;
   readonly strategy: "rolling" | "onDelete";
-  /** Absent = as fast as it can. */
+  /** Defaults to no delays. */
   readonly pace?: Pace;
-  /** A change of members that goes first; undefined = none is under way. */
+  /** A membership change that has to finish first. */
   readonly busy?: string;
-  /** What was done last and is not seen yet; undefined = what is observed holds. */
+  /** The last disruptive action, if its effect has not been observed yet. */
   readonly settling?: string;
-  /** A restore that is not concluded, and who has the data from before it. */
+  /** An in-place restore that has not been concluded, and the instance that holds the previous data. */
   readonly exchange?: { readonly name: string; readonly keptOn?: string };
 }
 
 export type Step =
   | { readonly do: "nothing" }
   | { readonly do: "wait"; readonly waitsFor: string; readonly byPerson?: true; readonly isWindow?: true }
-  /** Only pools are left that wait for a person: nothing else needs to wait with them. */
+  /** Only pools that need user action remain, so other work may proceed. */
   | { readonly do: "pause"; readonly waitsFor: string }
   | { readonly do: "restart"; readonly instance: ObservedInstance; readonly why: string }
   | { readonly do: "handOver"; readonly from: ObservedInstance; readonly why: string };
 
 const wait = (waitsFor: string): Step => ({ do: "wait", waitsFor });
 
-/** One step. It is asked for anew in each run: nothing is remembered between them. */
+/** Called in every reconciliation. No state is kept between calls. */
 export function decideRollout(input: RolloutInput): Step {
   const { members, strategy } = input;
   const restarts = restartsOf(members.all, members.leader?.name);
@@ -43,8 +43,7 @@ export function decideRollout(input: RolloutInput): Step {
   const due = restartable(all, strategy);
   if (due.length === 0) return wait(`somebody to delete the pods of ${namesOf(all)}`);
   const held = due.filter(isBlocked);
-  // Who has a vote is restarted in its turn or not at all: a source must not be newer than who replicates
-  // from it.
+  // A blocked voter is never skipped, because a source must not run a newer version than its replicas.
   const first = held.find(({ kind }) => kind !== "learner");
   if (first) return wait(first.target?.blockedBy ?? "");
   const old = due.filter((instance) => !held.includes(instance));
@@ -53,7 +52,7 @@ export function decideRollout(input: RolloutInput): Step {
     : { do: "pause", waitsFor: held[0]?.target?.blockedBy ?? "" };
 }
 
-/** `old`: those that may be restarted, one at least. */
+/** `candidates` holds at least one instance that may be restarted. */
 function decideNext(old: readonly ObservedInstance[], restarts: Restarts, input: RolloutInput): Step {
   const { outdated, steps } = restarts;
   const { members, busy, settling, exchange } = input;
@@ -61,7 +60,7 @@ function decideNext(old: readonly ObservedInstance[], restarts: Restarts, input:
   if (settling !== undefined) return wait(settling);
   const unsettled = old.find(({ target }) => target?.settled !== true);
   if (unsettled) return wait(`Kubernetes to take up the new template of ${unsettled.name}`);
-  // What does not run loses nothing: so an image that does not exist is mended by naming another.
+  // Replacing a pod that is not running is harmless. This lets a spec change fix a nonexistent image.
   const stuck = old.find(
     (one) =>
       one.pod?.trouble && !one.pod.terminating && one.member === undefined && staysFor(one) === undefined,
@@ -90,7 +89,7 @@ function decideNext(old: readonly ObservedInstance[], restarts: Restarts, input:
   }
 }
 
-/** Who is not well and is waited for; `broken`: whose pod may be made anew all the same. */
+/** Finds the unready instances to wait for, or a `broken` instance whose pod may be replaced regardless. */
 function illnessOf(
   old: readonly ObservedInstance[],
   members: Members,
@@ -101,23 +100,24 @@ function illnessOf(
     const why = members.lacks(instance) ?? (old.includes(instance) ? undefined : troubleBeside(instance));
     return why === undefined ? [] : [`${instance.name}: ${why}${remedyOf(instance)}`];
   });
-  // Its agent still votes: while another is missing, that may be what keeps the primary.
+  // The broken instance's agent still votes. While another member is down, the primary may depend on that
+  // vote.
   if (broken && (unfit.length === 0 || !members.leader || members.mayLose(broken))) return { broken };
   return unfit.length > 0 ? { waitsFor: unfit.join("; ") } : {};
 }
 
 /**
- * MySQL serves, and a container beside it cannot run: with the same in their pods the others would be no
- * better off. One that is to be restarted may get well by that.
+ * A sidecar that fails in an updated pod would also fail in the others, so it halts the rollout. Outdated
+ * pods are not checked, because their restart may fix the sidecar.
  */
 const troubleBeside = ({ pod }: ObservedInstance): string | undefined =>
   pod?.trouble && inTrouble(pod.trouble);
 
-/** Data that a newer series has opened: MySQL's own words, and what to do. */
+/** Matches MySQL's own error for a data directory that a newer series has opened. */
 const remedyOf = ({ name, member }: ObservedInstance): string =>
   /server downgrade/.test(member?.cause ?? "") ? `. Rebuild it: kubectl porpoise rebuild ${name}` : "";
 
-/** Its mysqld ends at its start. So a version with which it does not start is mended by naming another. */
+/** Whether mysqld exits during startup. Such a pod is replaced, so that a spec change can fix it. */
 const isBroken = ({ pod, member }: ObservedInstance): boolean =>
   pod?.terminating === false && member?.cause !== undefined && !member.ready && member.mysqld !== "running";
 

@@ -1,4 +1,4 @@
-/** Rolling restarts and the renewal of agents: whole runs of the controller. */
+/** Tests rolling restarts and agent updates through full reconciliations. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
 
@@ -11,7 +11,7 @@ beforeEach(() => {
 describe("rolling restart", () => {
   const podNames = () => w.deleted("Pod").map((call) => call.replace("delete Pod retail/", ""));
 
-  test("in the announced order, each awaited, leadership handed over, the former primary last", async () => {
+  test("restarts the replicas one at a time, switches over, and restarts the former primary last", async () => {
     await w.ready();
     w.kube.calls.length = 0;
     w.change({ resources: { requests: { memory: "2Gi" } } });
@@ -23,7 +23,7 @@ describe("rolling restart", () => {
     await w.run();
     expect(podNames()).toEqual(["shop-2-0"]);
     await w.run();
-    expect(podNames()).toEqual(["shop-2-0"]); // It has not come back.
+    expect(podNames()).toEqual(["shop-2-0"]); // The pod has not been re-created yet.
     expect(w.cluster().status?.rollout?.waitingFor).toBe("shop-2: has no pod yet");
     w.kubernetes();
     await w.run();
@@ -42,7 +42,7 @@ describe("rolling restart", () => {
     expect(w.events("Restarted")[0]).toMatch(/^Restarts shop-2: pod template \w+ -> \w+/);
   });
 
-  test("an option sized by memory goes online as the present pod can bear it, not as the next one will", async () => {
+  test("sizes online options for the current pod's memory, not for the memory after the restart", async () => {
     await w.ready();
     w.change({ resources: { requests: { memory: "8Gi" } } });
     w.serve(VOTERS);
@@ -52,7 +52,7 @@ describe("rolling restart", () => {
     expect(pools).toEqual(Array(3).fill(String(512 * 1024 ** 2)));
   });
 
-  test("a refused hand-over is said and tried again", async () => {
+  test("reports a rejected switchover and does not restart the primary", async () => {
     await w.ready({ instances: 1, config: { innodb_page_cleaners: 1 } }, ["shop-0"]);
     w.change({ instances: 2 });
     await w.run();
@@ -78,7 +78,7 @@ describe("rolling restart", () => {
     expect(podNames()).toEqual([]);
   });
 
-  test("onDelete: what waits is said, nothing is restarted, the cluster is Ready", async () => {
+  test("with onDelete, reports the pending restarts, restarts nothing and stays Ready", async () => {
     await w.ready();
     w.change({ image: "other", update: { strategy: "onDelete" } });
     w.serve(VOTERS);
@@ -98,7 +98,7 @@ test.each([
     ["renew shop-2 new", "renew shop-1 new", "renew shop-0 new"],
   ],
   ["lazy, as by default: a release of ours disturbs nobody", undefined, []],
-])("agents are renewed %s", async (_, agent, asked) => {
+])("%s", async (_, agent, asked) => {
   await w.ready(agent === undefined ? {} : { update: { agent } });
   const bundle = { code: Buffer.from("agent"), sha256: "new" };
   w.ports = { ...w.ports, bundle };
@@ -110,7 +110,7 @@ test.each([
   for (const left of [["shop-0", "shop-1", "shop-2"], ["shop-0", "shop-1"], ["shop-0"], []]) {
     runsOld(...left);
     await w.run();
-    await w.run(); // Told once, however often it is looked at.
+    await w.run(); // A second reconciliation must not send the bundle again.
   }
   expect(w.agents.asked).toEqual(asked);
 });

@@ -1,5 +1,6 @@
 /**
- * Pods that would come back on what is not ours are not restarted, and hold up nobody who does not need it.
+ * A pod is not restarted while an unmanaged object has a name that the pod needs. Pods that do not need the
+ * object are unaffected.
  */
 import { beforeEach, expect, test } from "vitest";
 import { VOTERS, PlayedCluster } from "../../testkit/controller/playedCluster";
@@ -15,9 +16,7 @@ const waitsFor = () => w.cluster().status?.rollout?.waitingFor;
 
 const resources = { requests: { memory: "2Gi" } };
 
-/**
- * Somebody else's Service stands there now, and pods are to get more memory: every one unless told otherwise.
- */
+/** Replaces a Service with an unmanaged one and changes the spec. By default, every pod gets more memory. */
 async function changedBeside(
   service: string,
   { before = {}, change = { resources } }: { before?: object; change?: object } = {},
@@ -33,7 +32,7 @@ async function changedBeside(
   w.kubernetes();
 }
 
-test("a pool's Service: the voters are restarted, the pool waits for it", async () => {
+test("a conflict on a pool's Service blocks the restart of the pool but not of the voters", async () => {
   await changedBeside("shop-eu");
   for (const pod of ["shop-2-0", "shop-1-0"]) {
     await w.run();
@@ -50,7 +49,7 @@ test("a pool's Service: the voters are restarted, the pool waits for it", async 
   expect(waitsFor()).toBe("Service retail/shop-eu to be out of the way of shop-eu-0");
 });
 
-test("a pool that was never made for it does not hold up the voters either", async () => {
+test("a pool that has no pod because of a Service conflict does not block the voters", async () => {
   await changedBeside("shop-eu");
   w.kube.objects.delete("Pod retail/shop-eu-0-0");
   w.agents.members.delete("shop-eu-0");
@@ -58,14 +57,14 @@ test("a pool that was never made for it does not hold up the voters either", asy
   expect(restarted()).toEqual(["shop-2-0"]);
 });
 
-test("a Service that all need: nobody is restarted, and it is named", async () => {
+test("a conflict on the primary Service blocks all restarts and is reported", async () => {
   await changedBeside("shop-primary");
   await w.run();
   expect(restarted()).toEqual([]);
   expect(waitsFor()).toBe("Service retail/shop-primary to be out of the way of shop-0");
 });
 
-test("gone again: the pool is restarted, too", async () => {
+test("a pool is restarted once the conflicting Service is deleted", async () => {
   await changedBeside("shop-eu");
   w.kube.objects.delete("Service retail/shop-eu");
   await w.run();
@@ -74,7 +73,7 @@ test("gone again: the pool is restarted, too", async () => {
   expect(restarted()).toEqual(["shop-eu-0-0"]);
 });
 
-test("a pool that waits for a person keeps no agent from being renewed", async () => {
+test("a blocked pool does not prevent agent updates", async () => {
   const update = { agent: "now" } as const;
   await changedBeside("shop-eu", {
     before: { update },

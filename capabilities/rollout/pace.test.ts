@@ -1,4 +1,4 @@
-/** spec.update.canary, settle and primary: whole runs of the controller. */
+/** Tests spec.update.canary, settle and primary through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
@@ -14,7 +14,7 @@ type Update = NonNullable<MySQLClusterSpec["update"]>;
 const restarted = () => w.deleted("Pod").map((call) => call.replace("delete Pod retail/", ""));
 const waitsFor = () => w.cluster().status?.rollout?.waitingFor;
 
-/** Runs until nothing is done any more, `seconds` apart; shop-0 leads, unless it has handed over. */
+/** Re-creates missing pods before each reconciliation. */
 async function runs(times: number, leader = "shop-0"): Promise<void> {
   const all = [leader, ...VOTERS.filter((name) => name !== leader)];
   for (let run = 0; run < times; run++) {
@@ -24,7 +24,6 @@ async function runs(times: number, leader = "shop-0"): Promise<void> {
   }
 }
 
-/** Another image, under these rules. */
 async function changed(update: Update): Promise<void> {
   await w.ready({ update });
   w.nowMs += 3_600_000;
@@ -33,7 +32,7 @@ async function changed(update: Update): Promise<void> {
   await w.run();
 }
 
-test("canary: one is restarted, and the others wait for a person, however long", async () => {
+test("update.canary restarts one instance and then waits for approval", async () => {
   await changed({ canary: 1 });
   await runs(6);
   expect(restarted()).toEqual(["shop-2-0"]);
@@ -45,7 +44,7 @@ test("canary: one is restarted, and the others wait for a person, however long",
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0"]);
 });
 
-test("canary: taken back, the trial alone restarts again; mended, it is the trial again", async () => {
+test("correcting or reverting a change restarts only the canary again", async () => {
   await changed({ canary: 1 });
   await runs(4);
   w.change({ update: { canary: 1 }, image: "third" });
@@ -58,7 +57,7 @@ test("canary: taken back, the trial alone restarts again; mended, it is the tria
   expect(w.cluster().status?.rollout?.since).toBeUndefined();
 });
 
-test("settle: the next waits until all have served for so long", async () => {
+test("update.settle delays the next restart until all instances have been ready for that long", async () => {
   await changed({ settle: "5m" });
   await runs(5);
   expect(restarted()).toEqual(["shop-2-0"]);
@@ -69,7 +68,7 @@ test("settle: the next waits until all have served for so long", async () => {
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0"]);
 });
 
-test("primary: manual: it has its turn when somebody has switched over", async () => {
+test("update.primary: manual restarts the former primary only after a manual switchover", async () => {
   await changed({ primary: "manual" });
   await runs(5);
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0"]);
@@ -79,7 +78,7 @@ test("primary: manual: it has its turn when somebody has switched over", async (
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0", "shop-0-0"]);
 });
 
-test("maintenance.restarts: window: they wait for it, and the cluster is Ready meanwhile", async () => {
+test("maintenance.restarts: window delays restarts until the window, and the cluster stays Ready", async () => {
   const maintenance = { windows: [{ schedule: "0 3 * * *", duration: "2h" }], restarts: "window" } as const;
   await w.ready({ maintenance });
   w.change({ maintenance, image: "other" });

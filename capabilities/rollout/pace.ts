@@ -1,7 +1,7 @@
 /**
- * How fast a change goes round, by the user's word (spec.update): after how many instances it waits for a
- * person, how long one must have served before the next is taken, and whose act the switchover is. What a
- * MySQLOperation or kubectl asks for is a person's word already: only `settle` holds for that. Pure.
+ * Applies the pacing settings in spec.update: the number of canaries, how long an instance must be ready
+ * before the next restart, and whether the switchover is manual. A restart that was requested through a
+ * MySQLOperation or kubectl is already approved, so only `settle` applies to it. Pure.
  */
 import { formatDuration } from "../../api/kinds/duration";
 import { unwritten } from "../cluster/cleanStop";
@@ -11,21 +11,23 @@ import type { Members } from "../cluster/members/members";
 import type { Restarts } from "../run/restarts";
 
 export interface Pace {
-  /** So many instances first; 0 = all of them. */
+  /** The number of instances to update before pausing. 0 disables the pause. */
   readonly canary: number;
   readonly settleMs: number;
   readonly primary: "switchover" | "manual";
-  /** When the change that is under way was first seen (RFC 3339); absent = that is not on record yet. */
+  /** When the current change was first observed (RFC 3339). Absent until that is stored in the status. */
   readonly since?: string;
-  /** Restarts are for windows, and none is open: when the next one is, as a noun; absent = go on. */
+  /**
+   * A `waitsFor` phrase for the next maintenance window. Set only if restarts need a window and none is open.
+   */
   readonly window?: string;
-  /** ms since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly now: number;
 }
 
 export const AT_ONCE: Pace = { canary: 0, settleMs: 0, primary: "switchover", now: 0 };
 
-/** Why the next step is not taken yet; `byPerson`: it is not by itself, either. */
+/** Why the next step is delayed. `byPerson` means that only user action ends the delay. */
 export interface Held {
   readonly waitsFor: string;
   readonly byPerson?: true;
@@ -34,7 +36,7 @@ export interface Held {
 
 type Next = Restarts["steps"][number];
 
-/** Asked when every member is well. undefined = the step may be taken. */
+/** Called when every member is ready. Returns undefined if the step may proceed. */
 export function holdOf(
   next: Next,
   { members, outdated }: { readonly members: Members; readonly outdated: Restarts["outdated"] },
@@ -51,15 +53,15 @@ export function holdOf(
   return trialOf(all, outdated, pace) ?? (pace.primary === "manual" ? turnOf(next, members) : undefined);
 }
 
-/** By Kubernetes' word; an instance of which nobody knows has just begun. */
+/** Uses the pod's Ready condition. Returns 0 if its time is unknown. */
 function servedMs({ pod }: ObservedInstance, now: number): number {
   const since = Date.parse(pod?.readySince ?? "");
   return Number.isNaN(since) ? 0 : now - since;
 }
 
 /**
- * Whose pods were made since the change and are as it wants them: a drain during the trial is one more of
- * them. One that is outdated again, because the change was mended, is not.
+ * A canary is any up-to-date pod that was created since the change, including one replaced by a node drain. A
+ * pod that is outdated again after a further change does not count.
  */
 function trialOf(
   all: readonly ObservedInstance[],
@@ -80,7 +82,7 @@ function trialOf(
 export const manualTurn = (name: string): string =>
   `somebody to switch over from ${name} (update.primary is manual)`;
 
-/** A single instance has nobody to hand over to: then the pod is what a person takes. */
+/** A single instance cannot switch over, so the user has to delete its pod instead. */
 function turnOf({ do: act, instance: { name } }: Next, members: Members): Held | undefined {
   if (act === "switchover") return { waitsFor: manualTurn(name), byPerson: true };
   if (members.leader?.name !== name) return undefined;

@@ -1,4 +1,4 @@
-/** `spec.readOnly` comes into force where leadership changes hands: the controller asks for that. */
+/** `spec.readOnly` takes effect when the primary changes, so the controller requests a switchover. */
 import { beforeEach, expect, test } from "vitest";
 import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
 
@@ -7,7 +7,7 @@ beforeEach(() => {
   w = new PlayedCluster();
 });
 
-test("the primary hands over for it, and no pod is restarted; the status says who refuses", async () => {
+test("spec.readOnly is applied by a switchover without restarts, and is shown in the status", async () => {
   await w.ready();
   w.change({ readOnly: true });
   w.serve(VOTERS, { refusesWrites: false });
@@ -34,7 +34,7 @@ test("the primary hands over for it, and no pod is restarted; the status says wh
   expect(w.deleted("Pod")).toEqual([]);
 });
 
-test("the only instance begins anew; an agent that does not know the word is left alone", async () => {
+test("spec.readOnly restarts a single instance, unless its agent does not support the setting", async () => {
   await w.ready({ instances: 1 }, ["shop-0"]);
   w.change({ instances: 1, readOnly: true });
   w.serve(["shop-0"]);

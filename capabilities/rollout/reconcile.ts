@@ -1,4 +1,4 @@
-/** Takes at most one step of a rolling restart or of the renewal of the agents in each run. */
+/** Executes at most one step of a rolling restart or an agent update per reconciliation. */
 import { names } from "../../api/kinds/names";
 import type { Context } from "../run/context";
 import { pendingEffect } from "../run/pendingEffects";
@@ -15,12 +15,10 @@ import { errorText } from "../../api/kinds/errorText";
 import { rfc3339 } from "../../kube/time";
 import type { Pace } from "./pace";
 
-/** What a step did or waits for. */
 type Taken = Pick<Rollout, "waitsFor" | "restarted" | "byPerson" | "isWindow"> & {
   readonly isPaused?: boolean;
 };
 
-/** Comes last: what members are, and whether some come or go, is known. */
 export async function reconcileRollout(context: Context): Promise<Partial<Observed>> {
   const outdated = [...restartsOf(context.members.all).outdated].map(([{ name }, why]) => ({ name, why }));
   const byHand = context.cluster.spec.update.strategy === "onDelete";
@@ -32,10 +30,9 @@ export async function reconcileRollout(context: Context): Promise<Partial<Observ
   return { rollout: { outdated, byHand, waitsFor, restarted, ...rests, ...since } };
 }
 
-/** When the change that is under way was first seen, as it is on record. */
+/** Returns when the current change was first observed, according to the status. */
 const sinceOf = ({ status }: Context["cluster"]): string | undefined => status?.rollout?.since;
 
-/** A step that is not taken, as it is told. */
 const without = ({ do: _, ...rest }: Extract<Step | Renewal, { readonly do: "wait" }>): Taken => rest;
 
 function paceOf({ cluster, now }: Context): Pace {
@@ -46,7 +43,7 @@ function paceOf({ cluster, now }: Context): Pace {
   return { ...own, ...(since !== undefined && { since }), ...(window !== undefined && { window }) };
 }
 
-/** undefined = nothing is to be restarted. */
+/** Returns undefined if no restart is pending. */
 async function restartNext(context: Context): Promise<Taken | undefined> {
   const { cluster, members, observed } = context;
   const { strategy } = cluster.spec.update;
@@ -65,14 +62,14 @@ async function restartNext(context: Context): Promise<Taken | undefined> {
     case "restart": {
       const { name, pod } = step.instance;
       const ref = { apiVersion: "v1", kind: "Pod", namespace: context.namespace, name: names.pod(name) };
-      // SIGTERM: the agent hands over what it has, then stops mysqld.
+      // On SIGTERM, the agent transfers leadership if it has it, and then stops mysqld.
       await context.kube.delete(ref, pod?.uid);
       return { restarted: { name, why: step.why } };
     }
   }
 }
 
-/** @returns what the rollout waits for next. */
+/** Returns what the rollout waits for next. */
 async function handOver(context: Context, from: ObservedInstance): Promise<string> {
   const { credentials } = context.observed;
   const address = addressOf(context, from);

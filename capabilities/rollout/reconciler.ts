@@ -1,11 +1,11 @@
-/** Restarts of pods and renewal of agents, one step in each run. */
+/** Performs rolling restarts and agent updates, one step per reconciliation. */
 import type { Reconciler } from "../run/reconciler";
 import { DEGRADED_MS } from "../run/pace";
 import type { Observed } from "../run/observed";
 import type { Status } from "../run/status/facts";
 import { reconcileRollout } from "./reconcile";
 
-/** Comes last: what members are, and whether some come or go, is known. */
+/** Runs late, when the state of the members and any membership change are known. */
 export const rolloutReconciler: Reconciler = {
   name: "rollout",
   rights: [
@@ -27,7 +27,7 @@ export const rolloutReconciler: Reconciler = {
   },
 };
 
-/** Restarts that are still to be made; what the next step waits for, also of the agents' renewal. */
+/** Reports how many instances are up to date, and what the next restart or agent update is waiting for. */
 function progressOf({ instances = [], rollout: found }: Partial<Observed>): Status["rollout"] {
   const wanted = instances.filter((one) => one.wanted);
   const revision = wanted[0]?.target?.revision;

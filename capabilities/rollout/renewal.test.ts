@@ -1,4 +1,4 @@
-/** Which agent is replaced next in a pod that stays. */
+/** Tests the order in which agents are updated in running pods. */
 import { expect, test } from "vitest";
 import { sample } from "../../testkit/controller/fakes";
 import { instance, primary } from "../../testkit/controller/sketches";
@@ -132,7 +132,7 @@ const renewals: RenewalRow[] = [
   },
 ];
 
-test.each(renewals)("renewal of agents: $name", ({ wanted, more, step }) => {
+test.each(renewals)("agent update: $name", ({ wanted, more, step }) => {
   const base = { sha256: "b", policy: "now" as const, sent: new Map<string, number>(), now: 100_000 };
   const taken = decideRenewal({ members: membersFrom(sample(), wanted), ...base, ...more });
   const text = taken.do === "wait" ? `wait: ${taken.waitsFor}` : taken.do;

@@ -1,7 +1,7 @@
 /**
- * Agents in running pods are replaced by this release's, one at a time, MySQL runs on: followers first, the
- * leader last, which hands over before. A bundle that does not hold stops it at the first: its member does
- * not come back to ready (and its supervisor goes back to the proven bundle). Pure.
+ * Updates the agents in running pods to this release, one at a time, while mysqld keeps running. Followers go
+ * first, and the leader goes last after transferring leadership. A faulty bundle halts the update at the
+ * first member, which does not become ready until its supervisor reverts to the last working bundle. Pure.
  */
 import { planOf, stepOf } from "../../api/plan/plan";
 import type { Members } from "../cluster/members/members";
@@ -13,9 +13,9 @@ import { manualTurn } from "./pace";
 export interface RenewalInput extends Trials {
   readonly members: Members;
   readonly policy: "lazy" | "window" | "now";
-  /** Whose act the switchover is before the leader's agent is replaced. */
+  /** Whether the switchover before the leader's update is automatic or manual. */
   readonly primary?: "switchover" | "manual";
-  /** What was done last and is not seen yet; undefined = what is observed holds. */
+  /** The last disruptive action, if its effect has not been observed yet. */
   readonly settling?: string;
 }
 
@@ -24,7 +24,7 @@ export type Renewal =
   | { readonly do: "wait"; readonly waitsFor: string; readonly byPerson?: true }
   | { readonly do: "renew"; readonly instance: ObservedInstance };
 
-/** One step. An agent that does not say which bundle it runs is left alone: it could not take another. */
+/** An agent that does not report its bundle is skipped, because it cannot accept a new one. */
 export function decideRenewal(input: RenewalInput): Renewal {
   const { members, sha256, policy, primary, settling } = input;
   const old = policy !== "now" ? [] : members.all.filter((instance) => runsAnother(instance, sha256));
@@ -41,8 +41,8 @@ export function decideRenewal(input: RenewalInput): Renewal {
 }
 
 /**
- * By the plan that admission prints (api/plan/plan.ts). The leader's agent hands over by itself before it
- * ends.
+ * Follows the plan that admission prints (api/plan/plan.ts). The leader's agent transfers leadership
+ * automatically before it exits.
  */
 function firstOf(old: readonly ObservedInstance[], { members }: RenewalInput): ObservedInstance | undefined {
   const by = (agentOf: (one: ObservedInstance) => "former" | "present") => ({
@@ -58,7 +58,7 @@ function runsAnother({ member, pod }: ObservedInstance, sha256: string | undefin
   return sha256 !== undefined && own !== "" && own !== sha256 && pod?.terminating === false;
 }
 
-/** The bundle does not hold: it goes to nobody else. */
+/** A bundle that one member rejected is not sent to any other. */
 function refusal(old: readonly ObservedInstance[], { sent }: Trials): string | undefined {
   const tried = old.find(
     ({ pod, member }) => sent.has(pod?.uid ?? "") && member?.bundle?.refused !== undefined,

@@ -224,7 +224,7 @@ test.each(rows)("rolling restart: $name", ({ wanted, more, step }) => {
   expect(said(decideRollout(input(wanted, more)))).toBe(step);
 });
 
-test("a pod of a release that knew no revisions is taken as it is", () => {
+test("a pod from a release without template revisions is not considered outdated", () => {
   const asTheyAre = [
     instance("shop-0", { pod: { revision: undefined } }),
     instance("shop-1", { pod: "none" }),

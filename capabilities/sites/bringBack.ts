@@ -1,7 +1,7 @@
 /**
- * One step of the way back of a cluster that was deposed (agent/site/return.ts): its leader is told what the
- * writer has, and the writer what it must never get. Each may be repeated, and its end may come at any
- * moment.
+ * One round of rejoining a deposed cluster as a replica (agent/site/return.ts). Its leader receives the
+ * writer's GTID set, and the writer marks the discarded transactions as executed so that it never replicates
+ * them. Every request is idempotent, and a round may be interrupted at any point.
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { containsGtid, parseGtidSet } from "../../api/mysql/gtid";
@@ -10,23 +10,23 @@ import { NOTE_MS } from "./handOver";
 
 export interface Returning {
   readonly leader: SiteLeader;
-  /** Its cluster id, and those that it had. */
+  /** The cluster's current and former IDs. */
   readonly ids: readonly string[];
   readonly epoch: number;
 }
 
 export interface Writing {
   readonly leader: SiteLeader;
-  /** Members of it that do not serve. */
+  /** The members that are not ready. */
   readonly absent: readonly string[];
-  /** It is in another Kubernetes, whose controller reads what is to be noted. */
+  /** The writer is in another Kubernetes cluster, whose own controller marks the discarded transactions. */
   readonly notesItself?: true;
 }
 
 export interface BroughtBack {
-  /** As the end of a sentence about the writer; absent = it waits for nothing there. */
+  /** What the writer still has to do, if anything. */
   readonly waitsFor?: string | undefined;
-  /** What only it has cannot be undone. */
+  /** The deposed cluster's extra transactions cannot be rolled back, so it has to clone the writer. */
   readonly needsCopy?: true;
 }
 
@@ -38,7 +38,7 @@ export async function bringBack(returning: Returning, writer: Writing): Promise<
     base = "",
   } = await writer.leader.order({ do: "await", gtids: "", forMs: 0 });
   const { epoch = -1, former = "" } = status.taken ?? {};
-  // Until then what it has of this one may still grow.
+  // Until the takeover is complete, the writer may still receive transactions from the deposed cluster.
   if (status.phase !== "writes" || epoch !== returning.epoch || !returning.ids.includes(former))
     return { waitsFor: "to take the writes. If it never will, promote this cluster by force" };
   const { toNote = [], needsCopy } = await returning.leader.order({ do: "return", gtids, purged, base });
@@ -48,15 +48,15 @@ export async function bringBack(returning: Returning, writer: Writing): Promise<
   return containsGtid(parseGtidSet(gtids), parseGtidSet(toNote.join(","))) ? {} : { waitsFor: why };
 }
 
-/** Of those that may have led. */
+/** Witnesses and learners are excluded, because they can never have been the primary. */
 export const absentIn = (status: MySQLCluster["status"]): readonly string[] =>
   (status?.members ?? []).flatMap(({ name, ready, role }) =>
     ready === true || role === "witness" || role === "learner" ? [] : [name],
   );
 
-/** @returns what that waits for, as `waitsFor` above */
+/** Returns what the rejoin is waiting for, or undefined once all GTID sets are marked. */
 export async function noteGivenUp(toNote: readonly string[], writer: Writing): Promise<string | undefined> {
-  // One that led there may have the real transaction in the tail of its log, and would keep it.
+  // A former primary of the writer may have the real transaction at the end of its log, and would keep it.
   if (toNote.length > 0 && writer.absent.length > 0)
     return `to have all its members: ${writer.absent.join(", ")} must serve, or be removed`;
   for (const set of toNote) {

@@ -1,4 +1,7 @@
-/** Detects a replica cluster that has transactions which its source has lost. MySQL replicates on regardless. */
+/**
+ * Detects a replica cluster that has transactions which its source has lost. MySQL keeps replicating
+ * regardless.
+ */
 import { countGtid, filterGtid, formatGtidSet, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { Context } from "../run/context";
@@ -11,8 +14,8 @@ const GTID_TEXT_MAX = 200;
 const SILENT_MS = 10_000;
 
 /**
- * Returns the rest of a sentence about the replica, or undefined if it has not diverged. The source is read
- * after the replica, so a transaction that was committed in between cannot look like a lost one.
+ * Describes the divergence and its remedy, or returns undefined if there is none. The source is read after
+ * the replica, so a transaction that was committed in between cannot look like a lost one.
  */
 export async function findDivergence(replicaGtids: string, source: SiteLeader): Promise<string | undefined> {
   const { gtids, clusterUuids = [] } = await source.order({ do: "await", gtids: "", forMs: 0 });

@@ -1,6 +1,7 @@
 /**
- * The other cluster is in another Kubernetes, with a controller of its own. Each acts on its own leader, by
- * what that reads of the other's primary (agent/site/far.ts).
+ * Coordinates with a site in another Kubernetes cluster, which has its own controller. Each controller
+ * instructs only its own leader, based on what that leader reads from the other site's primary
+ * (agent/site/far.ts).
  */
 import { formatDeposition } from "../../api/kinds/deposed";
 import { errorText } from "../../api/kinds/errorText";
@@ -12,7 +13,7 @@ import { clusterRef, farLeader, ownLeader, type SiteLeader } from "../run/otherC
 import { absentIn, noteGivenUp } from "./bringBack";
 import { handOver, whyNotOver } from "./handOver";
 
-/** Comes after members. */
+/** Runs after the members reconciler. */
 export async function keepFar(context: Context): Promise<Partial<Observed>> {
   const { leader } = context.members;
   const own = leader && ownLeader(context, leader.name);
@@ -21,7 +22,7 @@ export async function keepFar(context: Context): Promise<Partial<Observed>> {
   return siteChange === undefined ? {} : { siteChange };
 }
 
-/** @returns what does not go on, as a sentence */
+/** Returns a sentence that explains why the role change is blocked, if it is. */
 async function step(context: Context, own: SiteLeader, site: SiteStatus): Promise<string | undefined> {
   const { cluster, kube, observed } = context;
   const { name: by = "" } = observed.site ?? {};
@@ -29,7 +30,8 @@ async function step(context: Context, own: SiteLeader, site: SiteStatus): Promis
   if (phase === "follows" && cluster.spec.replicaOf === undefined)
     await own.order({ do: "want", forMs: WANTED_MS });
   if (phase === "returns") {
-    // Its leader has found out. Whoever leads next has to know it before it opens.
+    // The leader has discovered that this cluster was deposed. Any later leader must know that before it
+    // opens.
     const annotations = { [ANNOTATION.deposed]: formatDeposition({ epoch, writer, by }) };
     await kube.patch(clusterRef(context), { metadata: { annotations } });
   }

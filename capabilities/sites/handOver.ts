@@ -1,7 +1,7 @@
 /**
- * The writes go from one cluster to the other, in steps that each leave nobody with two writers
- * (agent/site/interleavings.test.ts). Whoever carries them out may end at any of them: until the row is
- * written the former writer opens again by itself, and after it the new one does.
+ * Switches the writer role from one cluster to another. No step leaves two writers
+ * (agent/site/interleavings.test.ts), and the controller may exit after any step. Until the site row names
+ * the new writer, the old writer reopens automatically. After that, the new writer opens automatically.
  */
 import { formatGtidSet, parseGtidSet, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
 import { errorText } from "../../api/kinds/errorText";
@@ -10,24 +10,25 @@ import { findDivergence } from "./divergence";
 
 export type HandedOver =
   | { readonly is: "done" }
-  /** Nothing was closed: writers would wait for what the other lacks. `nearer`: it lacks less and less. */
+  /** The target lags too much, so writes were not paused. `nearer` means that it is catching up. */
   | { readonly is: "behind"; readonly missing: number; readonly nearer: boolean }
-  /** As before: the former writer takes writes. `reason`: a sentence. */
+  /** The switchover was aborted, and the old writer accepts writes. `reason` is a complete clause. */
   | { readonly is: "putBack"; readonly reason: string }
-  /** The other is named, and opens as soon as it has heard of it. */
+  /** The target may have been named as the writer, and opens as soon as it has replicated that change. */
   | { readonly is: "named"; readonly reason: string };
 
-/** The writer opens again after so long, whatever becomes of the rest. */
+/** The old writer reopens after this long if the switchover does not complete. */
 const CLOSED_MS = 10_000;
-/** Of that, for what the other still lacks. */
+/** The part of the pause in which the target may catch up. */
 const CATCH_UP_MS = 7_000;
-/** What the other lacks has to fit in so long: writers wait for it. */
+/** A switchover starts only if the target can catch up within this time, because clients wait for it. */
 export const PAUSE_MS = 1_000;
 /**
- * For one order that notes transactions; writes go on meanwhile, and other clusters wait for the controller.
+ * Limits one request to mark GTIDs as executed. Writes continue meanwhile, but other clusters wait for the
+ * controller.
  */
 export const NOTE_MS = 3_000;
-/** One that gets nearer may be near enough a moment later. */
+/** A target that is catching up may be close enough at the next check. */
 const LOOKS = 3;
 
 export async function handOver(
@@ -48,7 +49,7 @@ export async function handOver(
     if (missing > 0)
       throw new Error(`it still lacked ${missing} transactions after ${CATCH_UP_MS / 1_000} s`);
   } catch (error) {
-    await from.order({ do: "reopen" }).catch(() => undefined); // It does so by itself.
+    await from.order({ do: "reopen" }).catch(() => undefined); // The writer also reopens automatically.
     return { is: "putBack", reason: errorText(error) };
   }
   return name(from, { leader: to, clusterId }, own);
@@ -69,8 +70,8 @@ async function name(
 }
 
 /**
- * While writes go on: how long the other needs for all that there is now is how long writers would wait for
- * it. undefined = less than a moment. @throws Error when it does not follow
+ * Measures, while writes continue, how long the target needs to catch up. That predicts the write pause.
+ * Returns undefined if the pause would be short enough, and throws if the target is not replicating.
  */
 async function howFarBehind(from: SiteLeader, to: SiteLeader): Promise<HandedOver | undefined> {
   const lacked: number[] = [];
@@ -96,8 +97,8 @@ async function howFarBehind(from: SiteLeader, to: SiteLeader): Promise<HandedOve
 }
 
 /**
- * What the follower's agents wrote for themselves long ago is in none of its logs any more. Without these
- * GTIDs the former writer could never follow it. @throws Error while some are left
+ * Old transactions of the target's own agents may have been purged from its binary logs. The old writer has
+ * to mark them as executed, or it could never replicate from the target. Throws while some remain.
  */
 async function notePurged(from: SiteLeader, purged: GtidSet): Promise<undefined> {
   if (purged.size === 0) return;
@@ -105,7 +106,7 @@ async function notePurged(from: SiteLeader, purged: GtidSet): Promise<undefined>
   if (missing > 0) throw new Error(`${missing} transactions of its agents are still to be noted here`);
 }
 
-/** What the other one does meanwhile, as the rest of a sentence; undefined = it takes the writes. */
+/** Returns a status message, or undefined if the switchover to `target` is complete. */
 export function whyNotOver(outcome: HandedOver): string | undefined {
   if (outcome.is === "done") return undefined;
   if (outcome.is === "named") return `may be the writer by now: ${outcome.reason}`;

@@ -1,4 +1,4 @@
-/** Keeps the way to the other cluster, for as long as this one follows it or is about to. */
+/** Maintains the replication link while this cluster replicates from a source or is about to. */
 import type { V1Service } from "@kubernetes/client-node";
 import { names } from "../../api/kinds/names";
 import { farIn, farName, isFar, movesIn, outsideName } from "../../api/kinds/outside";
@@ -25,13 +25,13 @@ const refsOf = (c: string) => ({
   secret: { apiVersion: "v1", kind: "Secret", name: names.link(c) },
 });
 
-/** Comes before the members are told what they are. */
+/** Runs before the intents are sent to the members. */
 export async function keepLink(context: Context): Promise<Partial<Observed>> {
   const { cluster, initialised } = context;
   const place = otherOf(cluster);
   if (!place && cluster.spec.replicaOf === undefined) return withoutSpec(context);
   const name = nameOf(context, place);
-  // What has data of its own begins nothing: it follows when it has given the writes away.
+  // An initialised cluster does not bootstrap from the source. It starts replicating after a switchover.
   const begins = cluster.spec.replicaOf !== undefined && !initialised ? { begins: true } : {};
   if (isStopped(cluster)) {
     await removeOwn(context, refsOf(context.name).deployment);
@@ -58,10 +58,13 @@ function nameOf({ cluster: { spec } }: Context, place: Place | undefined): strin
   return isFar(spec) ? farName(spec) : outsideName(spec.replicaOf);
 }
 
-/** A link to another Kubernetes stays as it is until the writes have come over: no spec names that any more. */
+/**
+ * A link to another Kubernetes cluster is left unchanged until the switchover completes, because the spec no
+ * longer describes it.
+ */
 async function withoutSpec(context: Context): Promise<Partial<Observed>> {
   const refs = refsOf(context.name);
-  // While it is there, what came with it is looked for.
+  // The Deployment is deleted last, so without it there is nothing to clean up.
   if (!(await readOwn(context, refs.deployment))) return {};
   const { source: name = "" } = context.cluster.status?.replicaOf ?? {};
   const far = farIn(name);
@@ -102,7 +105,7 @@ async function apply(context: Context, { source, secrets = [] }: Found) {
   return foreign;
 }
 
-/** `place`: absent = it is in another Kubernetes. */
+/** `place` is undefined for a source in another Kubernetes cluster. */
 async function toCluster(context: Context, place: Place | undefined): Promise<Sought> {
   const { cluster, kube, namespace } = context;
   const site = await (place ? findNear(context, place) : findFar(context));
