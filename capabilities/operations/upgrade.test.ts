@@ -41,7 +41,7 @@ test("upgrade sets the version and image, restarts the former primary last, and 
   expect(restarted()).toEqual(["shop-2", "shop-1", "shop-0"]);
   expect(w.status("up")).toMatchObject({
     phase: "Succeeded",
-    result: "Every instance runs MySQL 9.7.5; before: 9.7.",
+    result: "Every instance now runs MySQL 9.7.5 (previously 9.7).",
   });
 });
 
@@ -63,7 +63,7 @@ test("upgrade rolls back when the first instance fails to start, and restarts on
   await go(2, ill);
   expect(w.status("up")).toMatchObject({
     phase: "Failed",
-    result: `shop-2: ${cause}. Put back: version 9.7, image corp/mysql:9.7.4.`,
+    result: `shop-2 failed to start: ${cause}. Reverted spec.version to 9.7 and spec.image to corp/mysql:9.7.4.`,
   });
   expect(w.steps("up").at(-1)).toBe("put spec.version back Succeeded");
   expect(spec()).toEqual({ version: "9.7", image: "corp/mysql:9.7.4" });
@@ -81,18 +81,20 @@ test("upgrade rolls back when it is cancelled before the primary is upgraded", a
   await go(3);
   w.cancel("up");
   await w.run();
-  expect(w.status("up").result).toBe("Cancelled. Put back: version 9.7, image corp/mysql:9.7.4.");
+  expect(w.status("up").result).toBe(
+    "Cancelled. Reverted spec.version to 9.7 and spec.image to corp/mysql:9.7.4.",
+  );
   expect(spec().image).toBe("corp/mysql:9.7.4");
 });
 
 test.each([
   {
-    name: "what is in the way",
+    name: "removed features that are in use",
     gone: [{ message: "accounts with x: a@%" }],
     phase: "Failed",
-    says: /no longer has .* x: a@%/,
+    says: /no longer supports .* x: a@%/,
   },
-  { name: "nothing is", gone: [], phase: "Succeeded", says: /^Nothing that shop uses is gone/ },
+  { name: "a passed check", gone: [], phase: "Succeeded", says: /^The upgrade check passed: shop uses no/ },
   { name: "an old agent", gone: undefined, phase: "Failed", says: /update\.agent: now/ },
 ])("checkOnly leaves the spec unchanged and reports $name", async ({ gone, phase, says }) => {
   w.agents.gone = gone;

@@ -33,7 +33,7 @@ export async function checkUpgrade(context: Context, series: string): Promise<Up
       if (!(error instanceof OldAgent)) return { waitsFor: `the upgrade check: ${errorText(error)}` };
     }
   }
-  return { waitsFor: "an agent of this release to run the upgrade check", needsCurrentAgents: true };
+  return { waitsFor: "an updated agent to run the upgrade check", needsCurrentAgents: true };
 }
 
 const isEnabled = ({ spec, heldSpec = spec }: Cluster, option: string | undefined): boolean =>
@@ -45,7 +45,8 @@ export const describeProblems = (
   { metadata }: Cluster,
   version: string | number,
   problems: readonly string[],
-): string => `MySQL ${version} no longer has what ${metadata.name} uses: ${problems.join("; ")}.`;
+): string =>
+  `MySQL ${version} no longer supports features that ${metadata.name} uses: ${problems.join("; ")}.`;
 
 async function reconcileUpgradeCheck(context: Context): Promise<Partial<Observed>> {
   const { cluster, kube } = context;
@@ -79,7 +80,7 @@ export const upgradeCheckReconciler: Reconciler = {
       const outcome = `The cluster stays on ${cluster.spec.version} until this is corrected or spec.version is reverted.`;
       return [stuck("UpgradeBlocked", `${describeProblems(cluster, version, check.problems)} ${outcome}`)];
     }
-    const state = "waitsFor" in check ? `waits for ${check.waitsFor}` : "is about to begin";
+    const state = "waitsFor" in check ? `is waiting for ${check.waitsFor}` : "is about to begin";
     return [{ ...good("Reconciling", `The upgrade to MySQL ${version} ${state}.`), reason: "Updating" }];
   },
   comeAgainMs: (_, observed) => observed.upgradeCheck && HELD_MS,

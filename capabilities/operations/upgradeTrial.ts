@@ -13,7 +13,7 @@ export function failureOf(instance: ObservedInstance, now: Date): string | undef
   const ageMs = now.getTime() - Date.parse(pod?.createdAt ?? "");
   if (!pod || pod.terminating || !(ageMs >= PATIENCE_MS)) return undefined;
   const doesNotStart = member?.ready === false && member.mysqld !== "running" ? member.cause : undefined;
-  if (doesNotStart !== undefined) return `${name}: ${doesNotStart.replace(/\.$/, "")}`;
+  if (doesNotStart !== undefined) return `${name} failed to start: ${doesNotStart.replace(/\.$/, "")}`;
   const isStuck = pod.trouble !== undefined && pod.trouble.reason !== "Unschedulable" && member === undefined;
-  return isStuck ? `${name}: ${doing(instance).replace(/\.$/, "")}` : undefined;
+  return isStuck ? `${name} failed to start: ${doing(instance).replace(/\.$/, "")}` : undefined;
 }

@@ -23,21 +23,21 @@ test("verify polls the primary until the comparison is complete", async () => {
   found({ tablesDone: 2, rows: 170, done: true, skipped: [SKIPPED] });
   await w.run();
   expect(w.status("same").result).toBe(
-    "Equal on shop-0, shop-1, shop-2: 2 tables, 170 rows. Not compared: app.log, the whole table: has no primary key.",
+    "The data is identical on shop-0, shop-1, shop-2: compared 2 tables and 170 rows. Not compared: app.log, the whole table: has no primary key.",
   );
   expect(new Set(w.agents.asked)).toEqual(new Set(["verify shop-0 uid-same"]));
 });
 
 test.each<[string, Partial<VerifyReport>, string]>([
   [
-    "a difference, by table and part",
+    "verify fails and names the table and key range of a difference",
     { done: true, different: [DIFFERENT] },
-    "Different: app.orders, id above 1000 up to 2000: shop-2 has other values.",
+    "Found differences in app.orders, id above 1000 up to 2000: shop-2 has other values.",
   ],
   [
-    "it ended too early",
+    "verify fails when the comparison is interrupted",
     { failure: "shop-0 does not lead any more" },
-    "Not compared: shop-0 does not lead any more.",
+    "The comparison failed: shop-0 does not lead any more.",
   ],
 ])("%s", async (_, report, result) => {
   found(report);
@@ -51,6 +51,6 @@ test("verify is rejected with a remedy when the agent is from an older release",
   w.ask("same", { type: "verify" });
   await w.run();
   expect(w.status("same").result).toBe(
-    "the agent of shop-0 is of an older release. Set spec.update.agent: now, and ask again when it is renewed.",
+    "Cannot verify the data: the agent of shop-0 is of an older release. Set spec.update.agent: now, and retry when the agent has been updated.",
   );
 });

@@ -53,15 +53,21 @@ async function ask(context: Context, situation: Situation): Promise<Decision<Ask
   const { credentials } = context.observed;
   const leader = situation.instances.find(({ name }) => name === situation.members.leader?.name);
   const address = leader && addressOf(context, leader);
-  if (!credentials || !address) return { steps: step("Running"), waitsFor: "a primary with an address" };
+  if (!credentials || !address)
+    return { steps: step("Running"), waitsFor: "the primary to have an IP address" };
   try {
     const answer = await context.agents.verify(address, credentials, requestOf(situation));
-    if ("refused" in answer) return { steps: step("Running"), waitsFor: answer.refused };
+    if ("refused" in answer)
+      return { steps: step("Running"), waitsFor: `the primary to run the comparison: ${answer.refused}` };
     return decide(answer, situation.operation.spec.verify?.databases);
   } catch (error) {
-    if (!(error instanceof OldAgent)) return { steps: step("Running"), waitsFor: errorText(error) };
-    const remedy = "Set spec.update.agent: now, and ask again when it is renewed.";
-    return { steps: step("Failed"), end: failed(`${error.message}. ${remedy}`, "Refused") };
+    if (!(error instanceof OldAgent))
+      return { steps: step("Running"), waitsFor: `the primary to respond: ${errorText(error)}` };
+    const remedy = "Set spec.update.agent: now, and retry when the agent has been updated.";
+    return {
+      steps: step("Failed"),
+      end: failed(`Cannot verify the data: ${error.message}. ${remedy}`, "Refused"),
+    };
   }
 }
 
@@ -75,15 +81,18 @@ function requestOf({ operation: { metadata, spec }, cluster, members }: Situatio
 /** Pure. `databases` are those that the operation names. */
 export function decide(report: VerifyReport, databases?: readonly string[]): Decision<Ask> {
   const { failure, done, different, skipped, instances, tables, tablesDone, rows, at } = report;
-  const amount = `${tablesDone} of ${tables} tables, ${rows} rows`;
+  const amount = `${tablesDone} of ${formatCount(tables, "table")}, ${formatCount(rows, "row")}`;
   if (different.length > 0 && (done || failure !== undefined)) {
-    const rest = failure === undefined ? "" : ` The others were not compared: ${failure}.`;
-    return { steps: step("Failed", amount), end: failed(`Different: ${listed(different)}.${rest}`) };
+    const rest = failure === undefined ? "" : ` The remaining tables were not compared: ${failure}.`;
+    return {
+      steps: step("Failed", amount),
+      end: failed(`Found differences in ${listed(different)}.${rest}`),
+    };
   }
   if (failure !== undefined)
-    return { steps: step("Failed", amount), end: failed(`Not compared: ${failure}.`) };
+    return { steps: step("Failed", amount), end: failed(`The comparison failed: ${failure}.`) };
   if (!done) {
-    const found = different.length === 0 ? "" : `, ${different.length} differences`;
+    const found = different.length === 0 ? "" : `, ${formatCount(different.length, "difference")}`;
     const message = `${at ?? "the list of tables"}, ${amount}${found}`;
     return {
       steps: step("Running", message),
@@ -94,7 +103,7 @@ export function decide(report: VerifyReport, databases?: readonly string[]): Dec
   if (nothing !== undefined)
     return { steps: step("Failed", amount), end: failed(`Nothing was compared: ${nothing}.`) };
   const left = skipped.length === 0 ? "" : ` Not compared: ${listed(skipped)}.`;
-  const result = `Equal on ${instances.join(", ")}: ${tables} tables, ${rows} rows.${left}`;
+  const result = `The data is identical on ${instances.join(", ")}: compared ${formatCount(tables, "table")} and ${formatCount(rows, "row")}.${left}`;
   return { steps: step("Succeeded", amount), end: succeeded(result) };
 }
 

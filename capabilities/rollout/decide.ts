@@ -41,7 +41,7 @@ export function decideRollout(input: RolloutInput): Step {
   const all = [...restarts.outdated.keys()];
   if (all.length === 0) return { do: "nothing" };
   const due = restartable(all, strategy);
-  if (due.length === 0) return wait(`somebody to delete the pods of ${namesOf(all)}`);
+  if (due.length === 0) return wait(`the pods of ${namesOf(all)} to be deleted manually`);
   const held = due.filter(isBlocked);
   // A blocked voter is never skipped, because a source must not run a newer version than its replicas.
   const first = held.find(({ kind }) => kind !== "learner");
@@ -59,7 +59,7 @@ function decideNext(old: readonly ObservedInstance[], restarts: Restarts, input:
   const staysFor = (instance: ObservedInstance) => neededFor(instance, members, exchange);
   if (settling !== undefined) return wait(settling);
   const unsettled = old.find(({ target }) => target?.settled !== true);
-  if (unsettled) return wait(`Kubernetes to take up the new template of ${unsettled.name}`);
+  if (unsettled) return wait(`Kubernetes to observe the new pod template of ${unsettled.name}`);
   // Replacing a pod that is not running is harmless. This lets a spec change fix a nonexistent image.
   const stuck = old.find(
     (one) =>
@@ -98,12 +98,12 @@ function illnessOf(
   const unfit = members.all.filter(isAwaited).flatMap((instance) => {
     if (instance === broken) return [];
     const why = members.lacks(instance) ?? (old.includes(instance) ? undefined : troubleBeside(instance));
-    return why === undefined ? [] : [`${instance.name}: ${why}${remedyOf(instance)}`];
+    return why === undefined ? [] : [`${instance.name} to become ready (${why}${remedyOf(instance)})`];
   });
   // The broken instance's agent still votes. While another member is down, the primary may depend on that
   // vote.
   if (broken && (unfit.length === 0 || !members.leader || members.mayLose(broken))) return { broken };
-  return unfit.length > 0 ? { waitsFor: unfit.join("; ") } : {};
+  return unfit.length > 0 ? { waitsFor: unfit.join(" and ") } : {};
 }
 
 /**
@@ -115,7 +115,9 @@ const troubleBeside = ({ pod }: ObservedInstance): string | undefined =>
 
 /** Matches MySQL's own error for a data directory that a newer series has opened. */
 const remedyOf = ({ name, member }: ObservedInstance): string =>
-  /server downgrade/.test(member?.cause ?? "") ? `. Rebuild it: kubectl porpoise rebuild ${name}` : "";
+  /server downgrade/.test(member?.cause ?? "")
+    ? `. To rebuild it, run: kubectl porpoise rebuild ${name}`
+    : "";
 
 /** Whether mysqld exits during startup. Such a pod is replaced, so that a spec change can fix it. */
 const isBroken = ({ pod, member }: ObservedInstance): boolean =>

@@ -39,7 +39,7 @@ describe("rolling restart", () => {
     await w.run();
     expect(w.cluster().status).toMatchObject({ phase: "Ready", rollout: { updated: 3, total: 3 } });
     expect(w.events("Restarted")).toHaveLength(3);
-    expect(w.events("Restarted")[0]).toMatch(/^Restarts shop-2: pod template \w+ -> \w+/);
+    expect(w.events("Restarted")[0]).toMatch(/^Restarting shop-2: pod template \w+ -> \w+/);
   });
 
   test("sizes online options for the current pod's memory, not for the memory after the restart", async () => {
@@ -74,7 +74,7 @@ describe("rolling restart", () => {
       });
     }
     await w.run();
-    expect(w.cluster().status?.rollout?.waitingFor).toBe("shop-0 to hand over: shop-1 lags by 4 s");
+    expect(w.cluster().status?.rollout?.waitingFor).toBe("shop-0 to switch over: shop-1 lags by 4 s");
     expect(podNames()).toEqual([]);
   });
 
@@ -87,17 +87,17 @@ describe("rolling restart", () => {
     await w.run();
     expect(podNames()).toEqual([]);
     expect(w.cluster().status?.phase).toBe("Ready");
-    expect(w.condition("ConfigApplied").message).toContain("update.strategy is onDelete: delete the pods");
+    expect(w.condition("ConfigApplied").message).toContain("update.strategy is onDelete, delete the pods");
   });
 });
 
 test.each([
   [
-    "now: one at a time, the leader last",
+    "update.agent: now updates the agents one at a time, the primary's last",
     "now" as const,
     ["renew shop-2 new", "renew shop-1 new", "renew shop-0 new"],
   ],
-  ["lazy, as by default: a release of ours disturbs nobody", undefined, []],
+  ["by default, a Porpoise upgrade does not update running agents", undefined, []],
 ])("%s", async (_, agent, asked) => {
   await w.ready(agent === undefined ? {} : { update: { agent } });
   const bundle = { code: Buffer.from("agent"), sha256: "new" };

@@ -36,9 +36,9 @@ test("update.canary restarts one instance and then waits for approval", async ()
   await changed({ canary: 1 });
   await runs(6);
   expect(restarted()).toEqual(["shop-2-0"]);
-  expect(waitsFor()).toContain("somebody to judge the change by shop-2");
+  expect(waitsFor()).toContain("approval of the canary update on shop-2");
   expect(w.cluster().status?.phase).toBe("Ready");
-  expect(w.condition("ConfigApplied").message).toContain("set update.canary to 0 to go on");
+  expect(w.condition("ConfigApplied").message).toContain("set update.canary to 0 to continue");
   w.change({ image: "other" });
   await runs(4);
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0"]);
@@ -61,7 +61,7 @@ test("update.settle delays the next restart until all instances have been ready 
   await changed({ settle: "5m" });
   await runs(5);
   expect(restarted()).toEqual(["shop-2-0"]);
-  expect(waitsFor()).toBe("shop-2 to have served for 5m (update.settle)");
+  expect(waitsFor()).toBe("shop-2 to stay ready for 5m (update.settle)");
   expect(w.cluster().status?.phase).toBe("Updating");
   w.nowMs += 300_000;
   await runs(3);
@@ -73,7 +73,7 @@ test("update.primary: manual restarts the former primary only after a manual swi
   await runs(5);
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0"]);
   expect(w.agents.asked).toEqual([]);
-  expect(waitsFor()).toBe("somebody to switch over from shop-0 (update.primary is manual)");
+  expect(waitsFor()).toBe("a manual switchover from shop-0 (update.primary is manual)");
   await runs(3, "shop-1");
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0", "shop-0-0"]);
 });

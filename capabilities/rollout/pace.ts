@@ -47,7 +47,7 @@ export function holdOf(
   if (dirty !== undefined) return { waitsFor: dirty };
   const young = all.filter(isAwaited).find((one) => servedMs(one, pace.now) < pace.settleMs);
   if (young)
-    return { waitsFor: `${young.name} to have served for ${formatDuration(pace.settleMs)} (update.settle)` };
+    return { waitsFor: `${young.name} to stay ready for ${formatDuration(pace.settleMs)} (update.settle)` };
   if (next.instance.target?.restart !== undefined) return undefined;
   if (pace.window !== undefined) return { waitsFor: pace.window, isWindow: true };
   return trialOf(all, outdated, pace) ?? (pace.primary === "manual" ? turnOf(next, members) : undefined);
@@ -69,22 +69,22 @@ function trialOf(
   { canary, since }: Pace,
 ): Held | undefined {
   if (canary === 0) return undefined;
-  if (since === undefined) return { waitsFor: "the change to be on record" };
+  if (since === undefined) return { waitsFor: "the start of the rollout to be recorded" };
   const tried = all.filter(
     (one) => !outdated.has(one) && Date.parse(one.pod?.createdAt ?? "") >= Date.parse(since),
   );
   if (tried.length < canary) return undefined;
   const names = tried.map(({ name }) => name).join(", ");
-  const waitsFor = `somebody to judge the change by ${names}: set update.canary to 0 to go on, or take the change back`;
+  const waitsFor = `approval of the canary update on ${names} (set update.canary to 0 to continue, or revert the change)`;
   return { waitsFor, byPerson: true };
 }
 
 export const manualTurn = (name: string): string =>
-  `somebody to switch over from ${name} (update.primary is manual)`;
+  `a manual switchover from ${name} (update.primary is manual)`;
 
 /** A single instance cannot switch over, so the user has to delete its pod instead. */
 function turnOf({ do: act, instance: { name } }: Next, members: Members): Held | undefined {
   if (act === "switchover") return { waitsFor: manualTurn(name), byPerson: true };
   if (members.leader?.name !== name) return undefined;
-  return { waitsFor: `somebody to delete the pod of ${name} (update.primary is manual)`, byPerson: true };
+  return { waitsFor: `the pod of ${name} to be deleted manually (update.primary is manual)`, byPerson: true };
 }

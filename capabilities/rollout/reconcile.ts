@@ -73,13 +73,13 @@ async function restartNext(context: Context): Promise<Taken | undefined> {
 async function handOver(context: Context, from: ObservedInstance): Promise<string> {
   const { credentials } = context.observed;
   const address = addressOf(context, from);
-  if (!credentials || !address) return `${from.name} to answer`;
+  if (!credentials || !address) return `${from.name} to respond`;
   const reason = "rolling restart";
   const answer = await context.agents
     .transfer(address, credentials, { reason, spare: true })
     .catch(errorText);
-  if (typeof answer === "string") return `${from.name} to hand over: ${answer}`;
-  return answer.accepted ? `${from.name} to hand over` : `${from.name} to hand over: ${answer.reason}`;
+  if (typeof answer === "string") return `${from.name} to switch over: ${answer}`;
+  return answer.accepted ? `${from.name} to switch over` : `${from.name} to switch over: ${answer.reason}`;
 }
 
 const isRenewalDue = ({ cluster, observed, now }: Context): boolean =>
@@ -102,5 +102,10 @@ async function renewNext(context: Context): Promise<Taken | undefined> {
   if (!address) return undefined;
   bundleSentAtByPod.set(pod?.uid ?? "", now);
   const answer = await context.agents.renew(address, credentials, bundle).catch(errorText);
-  return { waitsFor: typeof answer === "string" ? answer : `${name} to run its new agent` };
+  return {
+    waitsFor:
+      typeof answer === "string"
+        ? `${name} to accept the agent update: ${answer}`
+        : `${name} to run its new agent`,
+  };
 }

@@ -9,7 +9,7 @@ import { reconcileRollout } from "./reconcile";
 export const rolloutReconciler: Reconciler = {
   name: "rollout",
   rights: [
-    { apiVersion: "v1", kinds: ["Pod"], verbs: ["get", "delete"], why: "restarts them one at a time" },
+    { apiVersion: "v1", kinds: ["Pod"], verbs: ["get", "delete"], why: "restarts pods one at a time" },
   ],
   only: "running",
   reconcile: reconcileRollout,
@@ -17,7 +17,7 @@ export const rolloutReconciler: Reconciler = {
   events({ observed }) {
     const { restarted } = observed.rollout ?? {};
     return restarted
-      ? [{ reason: "Restarted", message: `Restarts ${restarted.name}: ${restarted.why}.` }]
+      ? [{ reason: "Restarted", message: `Restarting ${restarted.name}: ${restarted.why}.` }]
       : [];
   },
   comeAgainMs(after, observed) {

@@ -18,17 +18,17 @@ interface RenewalRow {
 
 const renewals: RenewalRow[] = [
   {
-    name: "all run ours",
+    name: "does nothing when all agents are current",
     wanted: [instance("shop-0", { status: { ...primary, quorum, ...runs("b") } })],
     step: "nothing",
   },
   {
-    name: "an agent that does not say what it runs could not take another",
+    name: "skips an agent that does not report its bundle",
     wanted: [instance("shop-0", { status: { ...primary, quorum } })],
     step: "nothing",
   },
   {
-    name: "followers first",
+    name: "updates followers first",
     wanted: [
       instance("shop-0", { status: { ...primary, quorum, ...runs("a") } }),
       instance("shop-1", { status: runs("a") }),
@@ -37,7 +37,7 @@ const renewals: RenewalRow[] = [
     step: "renew shop-2",
   },
   {
-    name: "the leader last",
+    name: "updates the leader last",
     wanted: [
       instance("shop-0", { status: { ...primary, quorum, ...runs("a") } }),
       instance("shop-1", { status: runs("b") }),
@@ -46,13 +46,13 @@ const renewals: RenewalRow[] = [
     step: "renew shop-0",
   },
   {
-    name: "lazy: when its pod is restarted",
+    name: "does nothing with the lazy policy",
     wanted: [instance("shop-0", { status: { ...primary, quorum, ...runs("a") } })],
     more: { policy: "lazy" },
     step: "nothing",
   },
   {
-    name: "not while the others are all needed",
+    name: "waits while every remaining voter is needed for quorum",
     wanted: [
       instance("shop-0", { status: { ...primary, quorum: { ...quorum, alive: 2 }, ...runs("a") } }),
       instance("shop-1", { status: runs("a") }),
@@ -61,7 +61,7 @@ const renewals: RenewalRow[] = [
     step: "wait: every needed voter to serve, to renew agents",
   },
   {
-    name: "of two voters none is spare: both serve, so a moment's silence is borne",
+    name: "accepts a brief pause when both of two voters are ready",
     wanted: [
       instance("shop-0", {
         status: { ...primary, quorum: { voters: 2, needed: 2, alive: 2 }, ...runs("a") },
@@ -71,7 +71,7 @@ const renewals: RenewalRow[] = [
     step: "renew shop-1",
   },
   {
-    name: "one instance is renewed, too",
+    name: "updates a single instance",
     wanted: [
       instance("shop-0", {
         status: { ...primary, quorum: { voters: 1, needed: 1, alive: 1 }, ...runs("a") },
@@ -80,7 +80,7 @@ const renewals: RenewalRow[] = [
     step: "renew shop-0",
   },
   {
-    name: "five voters spare one beside the lost one",
+    name: "proceeds when one of five voters is down",
     wanted: [
       instance("shop-0", {
         status: { ...primary, quorum: { voters: 5, needed: 3, alive: 4 }, ...runs("a") },
@@ -93,7 +93,7 @@ const renewals: RenewalRow[] = [
     step: "renew shop-1",
   },
   {
-    name: "not while a pod goes down, though its agent still answers and the leader still counts it",
+    name: "waits for a terminating pod that the leader still counts as alive",
     wanted: [
       instance("shop-0", { status: { ...primary, quorum, ...runs("a") } }),
       instance("shop-1", { status: runs("a") }),
@@ -102,7 +102,7 @@ const renewals: RenewalRow[] = [
     step: "wait: every needed voter to serve, to renew agents",
   },
   {
-    name: "one at a time: the first must run it before the next gets it",
+    name: "waits for the previous update to finish",
     wanted: [
       instance("shop-0", { status: { ...primary, quorum, ...runs("a") } }),
       instance("shop-1", { status: runs("a") }),
@@ -112,17 +112,17 @@ const renewals: RenewalRow[] = [
     step: "wait: shop-2 to run its new agent",
   },
   {
-    name: "a bundle that does not hold goes to nobody else",
+    name: "does not send a rejected bundle to another member",
     wanted: [
       instance("shop-0", { status: { ...primary, quorum, ...runs("a") } }),
       instance("shop-1", { status: runs("a") }),
       instance("shop-2", { status: runs("a", "it died twice") }),
     ],
     more: { sent: new Map([["shop-2", 0]]) },
-    step: "wait: another agent: shop-2 refused this one: it died twice",
+    step: "wait: a working agent release (shop-2 rejected the update: it died twice)",
   },
   {
-    name: "what it refused before was another release's",
+    name: "ignores the rejection of an earlier release's bundle",
     wanted: [
       instance("shop-0", { status: { ...primary, quorum, ...runs("b") } }),
       instance("shop-1", { status: runs("a", "it died twice") }),

@@ -32,7 +32,7 @@ export function decideRenewal(input: RenewalInput): Renewal {
   if (!next) return { do: "nothing" };
   const earlier = settling ?? refusal(old, input) ?? agentOnTrial(members.all, input);
   if (earlier !== undefined) return { do: "wait", waitsFor: earlier };
-  if (!members.leader) return { do: "wait", waitsFor: "a primary, to renew agents" };
+  if (!members.leader) return { do: "wait", waitsFor: "a primary before updating the agents" };
   const isOthersTurn = next.name === members.leader.name && members.electable.length > 1;
   if (primary === "manual" && isOthersTurn)
     return { do: "wait", waitsFor: manualTurn(next.name), byPerson: true };
@@ -63,5 +63,8 @@ function refusal(old: readonly ObservedInstance[], { sent }: Trials): string | u
   const tried = old.find(
     ({ pod, member }) => sent.has(pod?.uid ?? "") && member?.bundle?.refused !== undefined,
   );
-  return tried && `another agent: ${tried.name} refused this one: ${tried.member?.bundle?.refused ?? ""}`;
+  return (
+    tried &&
+    `a working agent release (${tried.name} rejected the update: ${tried.member?.bundle?.refused ?? ""})`
+  );
 }

@@ -25,12 +25,12 @@ interface Row {
 
 const rows: Row[] = [
   {
-    name: "all are as wanted",
+    name: "does nothing when all pods are up to date",
     wanted: [instance("shop-0", { status: primary }), instance("shop-1")],
     step: "nothing",
   },
   {
-    name: "replicas first, the highest ordinal first",
+    name: "restarts the replica with the highest ordinal first",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", old),
@@ -39,7 +39,7 @@ const rows: Row[] = [
     step: "restart shop-2: pod template old -> new",
   },
   {
-    name: "learners before all, then the witness",
+    name: "restarts learners before the witness and the replicas",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", old),
@@ -49,7 +49,7 @@ const rows: Row[] = [
     step: "restart shop-reports-0: pod template old -> new",
   },
   {
-    name: "a static option is a restart, too",
+    name: "restarts an instance for a static option",
     wanted: [
       instance("shop-0", { status: primary }),
       instance("shop-1", { pod: { startedWith: { innodb_page_cleaners: "1" } } }),
@@ -57,22 +57,22 @@ const rows: Row[] = [
     step: "restart shop-1: innodb_page_cleaners",
   },
   {
-    name: "the former primary last: it hands over first",
+    name: "switches over when only the primary is outdated",
     wanted: [instance("shop-0", { ...old, status: primary }), instance("shop-1"), instance("shop-2")],
     step: "hand over shop-0",
   },
   {
-    name: "when it has handed over it is a replica like others",
+    name: "restarts the former primary after the switchover",
     wanted: [instance("shop-0", old), instance("shop-1", { status: primary }), instance("shop-2")],
     step: "restart shop-0: pod template old -> new",
   },
   {
-    name: "a standalone server has nobody to hand over to",
+    name: "restarts a single instance without a switchover",
     wanted: [instance("shop-0", { ...old, status: primary })],
     step: "restart shop-0: pod template old -> new",
   },
   {
-    name: "a learner is nobody to hand over to",
+    name: "does not switch over to a learner",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-reports-0", { kind: "learner", status: { role: "learner" } }),
@@ -80,7 +80,7 @@ const rows: Row[] = [
     step: "restart shop-0: pod template old -> new",
   },
   {
-    name: "not while a pod is going down",
+    name: "waits for a terminating pod",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", old),
@@ -89,7 +89,7 @@ const rows: Row[] = [
     step: "wait: shop-2: pod is going down",
   },
   {
-    name: "not while one has not come back",
+    name: "waits for a restarted instance to become ready",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", old),
@@ -98,7 +98,7 @@ const rows: Row[] = [
     step: "wait: shop-2: starts mysqld",
   },
   {
-    name: "not while one is behind",
+    name: "waits for a lagging replica",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", old),
@@ -107,7 +107,7 @@ const rows: Row[] = [
     step: "wait: shop-2: is behind the primary",
   },
   {
-    name: "not while a new side-car does not run, though MySQL does",
+    name: "waits for a failing sidecar in an updated pod",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", old),
@@ -116,7 +116,7 @@ const rows: Row[] = [
     step: "wait: shop-2: pod: no such image",
   },
   {
-    name: "whose restart mends it is not waited for",
+    name: "restarts an outdated pod with a failing sidecar",
     wanted: [
       instance("shop-0", { status: primary }),
       instance("shop-1"),
@@ -128,7 +128,7 @@ const rows: Row[] = [
     step: "restart shop-2: pod template old -> new",
   },
   {
-    name: "not while one has no vote yet",
+    name: "waits for a joining instance to become a voter",
     wanted: [
       instance("shop-0", { ...old, status: { ...primary, configuration: voters("shop-0", "shop-1") } }),
       instance("shop-1", old),
@@ -137,23 +137,23 @@ const rows: Row[] = [
     step: "wait: shop-2: has no vote yet",
   },
   {
-    name: "not while members come or go",
+    name: "waits for a membership change",
     wanted: [instance("shop-0", { ...old, status: primary }), instance("shop-1", old)],
     more: { busy: "shop-3 joins" },
     step: "wait: shop-3 joins",
   },
   {
-    name: "not before Kubernetes knows the new template: the pod would come back as it was",
+    name: "waits until Kubernetes has observed the new template",
     wanted: [instance("shop-0", { status: primary }), instance("shop-1", { ...old, settled: false })],
-    step: "wait: Kubernetes to take up the new template of shop-1",
+    step: "wait: Kubernetes to observe the new pod template of shop-1",
   },
   {
-    name: "nobody leads",
+    name: "waits for a primary",
     wanted: [instance("shop-0", old), instance("shop-1", old)],
     step: "wait: a primary",
   },
   {
-    name: "a pod whose image does not exist is replaced whatever the others do: it runs nothing",
+    name: "replaces a pod whose image is missing even while others are down",
     wanted: [
       instance("shop-0", {
         ...old,
@@ -165,7 +165,7 @@ const rows: Row[] = [
     step: "restart shop-0: pod template old -> new",
   },
   {
-    name: "one whose mysqld does not start is replaced when the spec is changed again",
+    name: "replaces an outdated pod whose mysqld fails to start",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", old),
@@ -174,7 +174,7 @@ const rows: Row[] = [
     step: "restart shop-2: pod template old -> new",
   },
   {
-    name: "it is waited for while the spec still wants it so",
+    name: "waits for an up-to-date pod whose mysqld fails to start",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", old),
@@ -183,7 +183,7 @@ const rows: Row[] = [
     step: "wait: shop-2: starts mysqld",
   },
   {
-    name: "not while another is missing, and its vote keeps the primary",
+    name: "keeps a broken instance whose vote is needed for quorum",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", { ...old, status: "silent" }),
@@ -192,12 +192,12 @@ const rows: Row[] = [
     step: "wait: shop-1: agent does not answer",
   },
   {
-    name: "the only instance, whose mysqld does not start",
+    name: "replaces a single instance whose mysqld fails to start",
     wanted: [instance("shop-0", { ...old, status: BROKEN })],
     step: "restart shop-0: pod template old -> new",
   },
   {
-    name: "before its upgrade it writes what it holds: a killed one would be refused by the next series",
+    name: "flushes dirty pages before an upgrade, which needs a clean shutdown",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", { ...old, pod: { image: "mysql:8.4" }, status: { dirtyBytes: 3 * 1024 ** 3 } }),
@@ -205,7 +205,7 @@ const rows: Row[] = [
     step: "wait: shop-1 to write 3072 MiB to its disk, lest its mysqld is killed before its upgrade",
   },
   {
-    name: "with the same image it is restarted at once",
+    name: "does not wait for dirty pages when the image is unchanged",
     wanted: [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", { ...old, pod: { image: "mysql:9.7" }, status: { dirtyBytes: 3 * 1024 ** 3 } }),
@@ -213,10 +213,10 @@ const rows: Row[] = [
     step: "restart shop-1: pod template old -> new",
   },
   {
-    name: "onDelete: a person does it",
+    name: "waits for manual deletion with onDelete",
     wanted: [instance("shop-0", { ...old, status: primary }), instance("shop-1", old)],
     more: { strategy: "onDelete" },
-    step: "wait: somebody to delete the pods of shop-0, shop-1",
+    step: "wait: the pods of shop-0, shop-1 to be deleted manually",
   },
 ];
 

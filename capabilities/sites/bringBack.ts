@@ -40,11 +40,15 @@ export async function bringBack(returning: Returning, writer: Writing): Promise<
   const { epoch = -1, former = "" } = status.taken ?? {};
   // Until the takeover is complete, the writer may still receive transactions from the deposed cluster.
   if (status.phase !== "writes" || epoch !== returning.epoch || !returning.ids.includes(former))
-    return { waitsFor: "to take the writes. If it never will, promote this cluster by force" };
+    return {
+      waitsFor:
+        "the promoted cluster to accept writes. If it never will, force the promotion of this cluster",
+    };
   const { toNote = [], needsCopy } = await returning.leader.order({ do: "return", gtids, purged, base });
   if (needsCopy === true) return { needsCopy };
   if (!writer.notesItself) return { waitsFor: await noteGivenUp(toNote, writer) };
-  const why = "to count what was given up as executed: its spec.replicaOf has to name this cluster";
+  const why =
+    "the promoted cluster to mark the discarded transactions as executed (its spec.replicaOf must refer to this cluster)";
   return containsGtid(parseGtidSet(gtids), parseGtidSet(toNote.join(","))) ? {} : { waitsFor: why };
 }
 
@@ -58,10 +62,11 @@ export const absentIn = (status: MySQLCluster["status"]): readonly string[] =>
 export async function noteGivenUp(toNote: readonly string[], writer: Writing): Promise<string | undefined> {
   // A former primary of the writer may have the real transaction at the end of its log, and would keep it.
   if (toNote.length > 0 && writer.absent.length > 0)
-    return `to have all its members: ${writer.absent.join(", ")} must serve, or be removed`;
+    return `${writer.absent.join(", ")} in the promoted cluster to become ready or be removed`;
   for (const set of toNote) {
     const { missing } = await writer.leader.order({ do: "note", gtids: set, forMs: NOTE_MS });
-    if (missing > 0) return `to count what was given up as executed: ${missing} transactions are left`;
+    if (missing > 0)
+      return `the promoted cluster to mark ${formatCount(missing, "more discarded transaction")} as executed`;
   }
   return undefined;
 }

@@ -24,7 +24,7 @@ export async function findDivergence(replicaGtids: string, source: SiteLeader): 
   if (lost.size === 0) return undefined;
   const text = formatGtidSet(lost);
   const shown = text.length > GTID_TEXT_MAX ? `${text.slice(0, GTID_TEXT_MAX)}…` : text;
-  return `has ${countGtid(lost)} transactions that its source has lost (${shown}). Save the rows you need, then copy the source again with a MySQLRestore that has followed: true`;
+  return `the replica cluster has ${formatCount(countGtid(lost), "transaction")} that its source has lost (${shown}). Save the rows you need, then copy the source again with a MySQLRestore that has followed: true`;
 }
 
 export async function checkDivergence(context: Context, leader: MemberStatus): Promise<Partial<Observed>> {
@@ -34,5 +34,5 @@ export async function checkDivergence(context: Context, leader: MemberStatus): P
   if (site.problem !== undefined || site.archive || (site.silentMs ?? 0) > SILENT_MS) return {};
   const source = await findPeerLeader(context, name);
   const divergence = source && (await findDivergence(executed, source).catch(() => undefined));
-  return divergence === undefined ? {} : { siteFault: `This cluster ${divergence}.` };
+  return divergence === undefined ? {} : { siteFault: `The clusters have diverged: ${divergence}.` };
 }

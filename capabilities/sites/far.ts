@@ -47,12 +47,11 @@ async function asWriter(
   if (far?.phase === "returns") return letReturn(context, own);
   if (far?.asks !== true) return undefined;
   const to = { leader: farLeader(own, { whileAsking: true }), clusterId: followed?.clusterId ?? "" };
-  const untold = whyNotOver(await handOver(own, to));
-  return untold === undefined ? undefined : `${by} ${untold}.`;
+  return whyNotOver(await handOver(own, to), by);
 }
 
 async function letReturn({ cluster, observed }: Context, own: SiteLeader): Promise<string | undefined> {
   const { toNote = [] } = await farLeader(own).order({ do: "await", gtids: "", forMs: 0 });
   const waitsFor = await noteGivenUp(toNote, { leader: own, absent: absentIn(cluster.status) });
-  return waitsFor && `${observed.site?.name} returns, and waits for this cluster ${waitsFor}.`;
+  return waitsFor && `${observed.site?.name} is rejoining as a replica. Waiting for ${waitsFor}.`;
 }

@@ -47,7 +47,9 @@ export async function handOver(
     const { missing, gtids: has } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
     own = formatGtidSet(subtractGtid(parseGtidSet(has), parseGtidSet(gtids)));
     if (missing > 0)
-      throw new Error(`it still lacked ${missing} transactions after ${CATCH_UP_MS / 1_000} s`);
+      throw new Error(
+        `the target was still missing ${formatCount(missing, "transaction")} after ${CATCH_UP_MS / 1_000} s`,
+      );
   } catch (error) {
     await from.order({ do: "reopen" }).catch(() => undefined); // The writer also reopens automatically.
     return { is: "putBack", reason: errorText(error) };
@@ -63,7 +65,9 @@ async function name(
   try {
     const { gtids } = await from.order({ do: "give", to: clusterId, own });
     const { status } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
-    return status.phase === "writes" ? { is: "done" } : { is: "named", reason: "it has not opened yet" };
+    return status.phase === "writes"
+      ? { is: "done" }
+      : { is: "named", reason: "the target has not opened for writes yet" };
   } catch (error) {
     return { is: "named", reason: errorText(error) };
   }
@@ -83,10 +87,11 @@ async function howFarBehind(from: SiteLeader, to: SiteLeader): Promise<HandedOve
       purged = "",
       gtids: executed,
     } = await to.order({ do: "await", gtids, forMs: PAUSE_MS });
-    if (status.phase !== "follows") throw new Error(`it ${status.phase}, and does not follow`);
+    if (status.phase !== "follows")
+      throw new Error(`the target is not replicating (its site phase is "${status.phase}")`);
     if (missing === 0) {
       const divergence = await findDivergence(executed, from);
-      if (divergence !== undefined) throw new Error(`it ${divergence}`);
+      if (divergence !== undefined) throw new Error(divergence);
       return notePurged(from, subtractGtid(parseGtidSet(purged), parseGtidSet(gtids)));
     }
     if (status.problem !== undefined) throw new Error(status.problem);
@@ -103,16 +108,22 @@ async function howFarBehind(from: SiteLeader, to: SiteLeader): Promise<HandedOve
 async function notePurged(from: SiteLeader, purged: GtidSet): Promise<undefined> {
   if (purged.size === 0) return;
   const { missing } = await from.order({ do: "note", gtids: formatGtidSet(purged), forMs: NOTE_MS });
-  if (missing > 0) throw new Error(`${missing} transactions of its agents are still to be noted here`);
+  if (missing > 0)
+    throw new Error(
+      `this cluster still has to mark ${formatCount(missing, "purged internal transaction")} of the target as executed`,
+    );
 }
 
 /** Returns a status message, or undefined if the switchover to `target` is complete. */
-export function whyNotOver(outcome: HandedOver): string | undefined {
+export function whyNotOver(outcome: HandedOver, target: string): string | undefined {
   if (outcome.is === "done") return undefined;
-  if (outcome.is === "named") return `may be the writer by now: ${outcome.reason}`;
-  if (outcome.is === "putBack") return `does not take the writes yet: ${outcome.reason}`;
+  if (outcome.is === "named")
+    return `${target} may already be the writer, but the switchover is not confirmed: ${outcome.reason}.`;
+  if (outcome.is === "putBack") return `Cannot switch over to ${target} yet: ${outcome.reason}.`;
   const { missing, nearer } = outcome;
-  const until = `takes the writes when the rest fits in a pause of ${PAUSE_MS / 1_000} s`;
-  const trend = nearer ? "gets nearer" : "gets no nearer: let less be written for a while";
-  return `lacks ${missing} transactions and ${until}. It ${trend}`;
+  const condition = `The switchover starts when it can catch up within ${PAUSE_MS / 1_000} s.`;
+  const trend = nearer
+    ? "The lag is decreasing."
+    : "The lag is not decreasing, so reduce the write load temporarily.";
+  return `${target} is ${formatCount(missing, "transaction")} behind. ${condition} ${trend}`;
 }

@@ -42,7 +42,7 @@ export async function keepLink(context: Context): Promise<Partial<Observed>> {
     const site = { name, followed: begins, waitsFor: found.waitsFor };
     if (found.isRefused !== true) return { site };
     await removeLink(context);
-    return { site, siteFault: `Replication from ${name} is stopped. It waits for ${found.waitsFor}.` };
+    return { site, siteFault: `Replication from ${name} is stopped. Waiting for ${found.waitsFor}.` };
   }
   const foreign = await apply(context, found);
   const followed = { ...begins, ...found.followed, ...(await addressOf(context)) };
