@@ -1,4 +1,7 @@
-/** The pod between this cluster and the one that it follows, and its name for the members. Pure. */
+/**
+ * Builds the replication link: the pod that relays the source's transactions, and the Service through which
+ * members reach it. Pure.
+ */
 import type { V1Deployment, V1ResourceRequirements, V1Service } from "@kubernetes/client-node";
 import { ANNOTATION, clusterLabels, LABEL } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
@@ -24,18 +27,18 @@ const PATHS = {
   tls: POD_PATHS.agentTls,
 } as const;
 
-/** Node.js, and transactions as they pass. */
+/** Sized for Node.js and the transactions in transit. */
 const RESOURCES: V1ResourceRequirements = {
   requests: { cpu: "50m", memory: "64Mi" },
   limits: { cpu: "1", memory: "384Mi" },
 };
 
-/** Kubernetes' default is five minutes, for which nothing would arrive. */
+/** With the Kubernetes default, losing the node would interrupt replication for five minutes. */
 const LOST_NODE = leavesLostNode(10);
 
 const ACCOUNT = ["repl-username", "repl-password"] as const;
 
-/** Its address stays, whichever pod there is. */
+/** Gives the link an address that stays the same when its pod is replaced. */
 export function linkService({ cluster, name, namespace }: Context): Built<V1Service> {
   return {
     apiVersion: "v1",
@@ -52,14 +55,14 @@ export function linkService({ cluster, name, namespace }: Context): Built<V1Serv
   };
 }
 
-/** What a link reads, and what it needs for that. */
+/** The source that a link reads from, with the volumes that it needs for that. */
 export interface Source {
   readonly config: FromCluster | FromOutside;
   readonly volumes: readonly PodVolumes[];
   readonly store?: FoundPlace;
 }
 
-/** `store`: with the other's archive. */
+/** `store` holds the source's binary log archive. */
 export function sourceIn(cluster: Cluster, site: FoundSite, store: FoundPlace | undefined): Source {
   const name = names.link(cluster.metadata.name);
   const { primary: source, clusterId, agents } = site;

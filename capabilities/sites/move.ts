@@ -1,6 +1,6 @@
 /**
- * `replicaOf` has moved from the other cluster to this one: then this one gives the writes away. In whatever
- * order the two objects were changed, it happens when both say so.
+ * Switches over to the other cluster when `replicaOf` has moved from that cluster to this one. The two specs
+ * may be changed in either order, and the switchover starts when they agree.
  */
 import { switchoverDenial } from "../../api/kinds/access";
 import { depositionOf } from "../../api/kinds/deposed";
@@ -16,7 +16,7 @@ import { returnWriter } from "./return";
 import { otherOf } from "./other";
 import { deposeIfReplaced, establishRole, recordRole } from "./role";
 
-/** Comes after members. */
+/** Runs after the members reconciler. */
 export async function moveWriter(context: Context): Promise<Partial<Observed>> {
   const { cluster, members, observed } = context;
   const { leader } = members;
@@ -60,7 +60,7 @@ async function give(
   return untold === undefined ? {} : { siteChange: `${where} ${untold}.` };
 }
 
-/** As a sentence; undefined = both objects ask for it. */
+/** Returns a status message, or undefined if both specs request the switchover. */
 function whyNotYet({ name: c, namespace }: Context, place: Place, other: MySQLCluster): string | undefined {
   const where = `${place.namespace}/${place.name}`;
   const { cluster: followed, namespace: there = place.namespace } = other.spec.replicaOf ?? {};

@@ -1,4 +1,4 @@
-/** Which cluster here this one follows, or is about to follow. Pure. */
+/** Identifies and validates a replication source in the same Kubernetes cluster. Pure. */
 import { depositionOf } from "../../api/kinds/deposed";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { isFar, movesIn } from "../../api/kinds/outside";
@@ -7,8 +7,9 @@ import { placeIn, type Place } from "../run/otherCluster";
 import { placeNamed } from "../run/otherSite";
 
 /**
- * The one that has deposed it; by its spec; by its status where the spec says it no longer, and the writes
- * have not come over yet. undefined = there is none here.
+ * Returns the cluster that deposed this one, or else the one in the spec. Falls back to the status while a
+ * promotion is in progress and the spec no longer names the source. Returns undefined if there is no local
+ * source.
  */
 export function otherOf({ metadata, spec, status }: Cluster): Place | undefined {
   const { by } = depositionOf({ metadata }) ?? {};
@@ -17,10 +18,10 @@ export function otherOf({ metadata, spec, status }: Cluster): Place | undefined 
   return placeNamed({ metadata }, spec.replicaOf) ?? placeIn(status?.replicaOf?.source);
 }
 
-/** Why nobody can follow it, as the end of a sentence "waits for". */
+/** Returns a `waitsFor` phrase if the cluster cannot be a replication source. */
 export function whyUnfit({ metadata, spec }: MySQLCluster): string | undefined {
   const where = `${metadata.namespace}/${metadata.name}`;
-  // Commits that it loses would stay here, and nobody would notice.
+  // Commits that an async source loses in a failover would remain on the replica unnoticed.
   if (spec.topology === "async")
     return `${where} to have topology raft: with async it may lose what this one has`;
   return spec.group?.multiPrimary === true

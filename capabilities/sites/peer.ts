@@ -6,7 +6,7 @@ import { clusterRef, farLeader, leaderOf, ownLeader, placeIn, type SiteLeader } 
 /** Returns undefined if that cluster has no primary, has not consented, or is known only by its archive. */
 export async function findPeerLeader(context: Context, ownName: string): Promise<SiteLeader | undefined> {
   const { name, followed } = context.observed.site ?? {};
-  // keepLink reports the ID only of a source that has consented.
+  // reconcileReplicationLink reports the ID only of a source that has consented.
   if (followed?.clusterId === undefined) return undefined;
   const place = placeIn(name);
   if (place) {

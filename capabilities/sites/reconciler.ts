@@ -1,4 +1,4 @@
-/** Another cluster with the same data (spec.replicaOf): the way to it, and which of the two takes writes. */
+/** Reconciles spec.replicaOf: the replication link, and which of the two clusters accepts writes. */
 import { MYSQLRESTORE_KIND } from "../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../api/kinds/names";
 import { KEEP } from "../../api/kinds/rights";
@@ -9,7 +9,7 @@ import { keepLink } from "./keepLink";
 import { moveWriter } from "./move";
 import { conditions, status } from "./status";
 
-/** Comes before instances: their agents are told of the link with their first intent. */
+/** Runs before the instances reconciler, so that the agents learn of the link in their first intent. */
 export const replicationLinkReconciler: Reconciler = {
   name: "link",
   rights: [
@@ -24,7 +24,7 @@ export const replicationLinkReconciler: Reconciler = {
   reconcile: keepLink,
 };
 
-/** Comes after members. */
+/** Runs after the members reconciler. */
 export const replicaClusterReconciler: Reconciler = {
   name: "sites",
   rights: [
@@ -39,7 +39,8 @@ export const replicaClusterReconciler: Reconciler = {
   reconcile: moveWriter,
   conditions,
   status,
-  // No watch tells how far it is, nor that the other cluster has a primary again.
+  // No watch event signals replication progress or a new primary in the other cluster, so the controller
+  // polls.
   comeAgainMs: ({ replicaOf }) =>
     replicaOf === undefined || replicaOf.state === "Following" ? undefined : DEGRADED_MS,
 };

@@ -1,4 +1,4 @@
-/** A cluster whose writes the other has taken by force: it is brought back as soon as both have a primary. */
+/** Rejoins a cluster that a forced promotion deposed, as soon as both clusters have a primary. */
 import { depositionOf } from "../../api/kinds/deposed";
 import { errorText } from "../../api/kinds/errorText";
 import { ANNOTATION } from "../../api/kinds/labels";
@@ -20,13 +20,13 @@ export async function returnWriter(context: Context): Promise<Partial<Observed>>
     await kube.patch(clusterRef(context), { metadata: { annotations: { [ANNOTATION.deposed]: null } } });
     return {};
   }
-  // Without the id the other does not admit this one, or is not there.
+  // The ID is unknown if the other cluster does not exist or does not trust this one.
   if (leader.site?.phase !== "returns" || observed.site?.followed.clusterId === undefined) return {};
   const siteChange = await step(context, ownLeader(context, leader.name), { by, epoch });
   return siteChange === undefined ? {} : { siteChange };
 }
 
-/** @returns what it waits for, as sentences */
+/** Returns a status message if the rejoin is not complete. */
 async function step(
   context: Context,
   own: SiteLeader | undefined,
@@ -52,7 +52,7 @@ async function writerOf(context: Context, own: SiteLeader, by: string): Promise<
   return leader && { leader, absent: absentIn(status) };
 }
 
-/** By a restore in place, which keeps the data of before until a person has concluded. */
+/** Uses an in-place restore, which keeps the previous data until the user concludes it. */
 async function copyAnew({ kube, name: c, namespace, members }: Context, epoch: number): Promise<string> {
   const name = `${c}-return-${epoch}`;
   const kind = { apiVersion: API_VERSION, kind: MYSQLRESTORE_KIND };

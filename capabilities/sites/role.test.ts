@@ -1,4 +1,4 @@
-/** Whole controller runs of retail/shop, whose other site is east/shop. */
+/** Tests site roles through full reconciliations of retail/shop, whose other site is east/shop. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { depositionOf } from "../../api/kinds/deposed";
 import { ANNOTATION } from "../../api/kinds/labels";

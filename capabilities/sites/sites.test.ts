@@ -1,4 +1,4 @@
-/** A cluster that follows another: what is made for it, what people read, and when the writes go over. */
+/** Tests the switchover between sites and the rejoining of a deposed site. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { SiteAnswer, SiteRequest, SiteStatus } from "../../api/wire/site";
 import type { SiteLeader } from "../run/otherCluster";
@@ -8,9 +8,9 @@ import { handOver } from "./handOver";
 const FOLLOWS: SiteStatus = { phase: "follows", epoch: 0, writer: "a", isCurrent: true, lagMs: 0 };
 const WRITES: SiteStatus = { phase: "writes", epoch: 0 };
 
-describe("the writes go over", () => {
+describe("a switchover between sites", () => {
   const asked: string[] = [];
-  /** At each look; then nothing. */
+  /** The number of missing transactions at each check. Later checks report 0. */
   let missing: number[] = [];
   let opens = true;
   let refuses: SiteRequest["do"] | undefined;
@@ -32,7 +32,7 @@ describe("the writes go over", () => {
     [missing, opens, refuses] = [[], true, undefined];
   });
 
-  test("when the other has everything, before and after the writer has closed", async () => {
+  test("checks that the target has caught up before and after pausing writes", async () => {
     expect(await run()).toEqual({ is: "done" });
     expect(asked).toEqual([
       "from await",
@@ -45,7 +45,7 @@ describe("the writes go over", () => {
     ]);
   });
 
-  test("nobody's writes stop for one that is behind", async () => {
+  test("does not pause writes while the target lags", async () => {
     missing = [9, 8, 7];
     expect(await run()).toEqual({ is: "behind", missing: 7, nearer: true });
     missing = [7, 8, 9];
@@ -53,7 +53,7 @@ describe("the writes go over", () => {
     expect(asked).not.toContain("from close");
   });
 
-  test("one that comes near enough meanwhile gets them", async () => {
+  test("succeeds when the target catches up during the checks", async () => {
     missing = [900, 40];
     expect(await run()).toEqual({ is: "done" });
   });
@@ -64,7 +64,7 @@ describe("the writes go over", () => {
     expect(asked.at(-1)).toBe("from reopen");
   });
 
-  test("once the other may have been named, nothing is taken back", async () => {
+  test("does not reopen the old writer once the target may have been appointed", async () => {
     refuses = "give";
     expect(await run()).toEqual({ is: "named", reason: "it does not answer" });
     expect(asked).not.toContain("from reopen");
@@ -73,7 +73,7 @@ describe("the writes go over", () => {
   });
 });
 
-describe("a site that was deposed is brought back", () => {
+describe("rejoining a deposed site", () => {
   const [UNDONE, ALL] = [
     "aaaaaaaa-0000-4000-8000-000000000001:5",
     "aaaaaaaa-0000-4000-8000-000000000001:1-9",
@@ -95,7 +95,7 @@ describe("a site that was deposed is brought back", () => {
     return { asked, waitsFor };
   }
 
-  test("the writer notes what was undone, and only then the undo", async () => {
+  test("marks the discarded transactions as executed before the transactions that rolled them back", async () => {
     expect(await run(TAKEN)).toEqual({ asked: ["await", "return", UNDONE, ALL], waitsFor: undefined });
     expect(await run(TAKEN, { missing: 7 })).toMatchObject({ asked: ["await", "return", UNDONE] });
   });
@@ -105,11 +105,11 @@ describe("a site that was deposed is brought back", () => {
     ["that has taken nothing", WRITES],
     ["of another time", { ...TAKEN, taken: { epoch: 1, former: "a" } }],
     ["of another cluster's writes", { ...TAKEN, taken: { epoch: 2, former: "c" } }],
-  ])("nothing is given up for a writer %s", async (_, status) => {
+  ])("discards nothing if the other site %s", async (_, status) => {
     expect((await run(status)).asked).toEqual(["await"]);
   });
 
-  test("nothing is noted while a member that may have the real transaction is away", async () => {
+  test("marks no GTIDs while a member that may have the real transaction is unavailable", async () => {
     expect(await run(TAKEN, { absent: ["shop-2"] })).toEqual({
       asked: ["await", "return"],
       waitsFor: "to have all its members: shop-2 must serve, or be removed",

@@ -1,4 +1,4 @@
-/** What people read of the cluster that this one follows. Pure. */
+/** Builds `status.replicaOf` and the conditions of a replica cluster. Pure. */
 import { depositionOf } from "../../api/kinds/deposed";
 import { isByArchive, isFar, isOutsideName, movesIn } from "../../api/kinds/outside";
 import { siteDelayMs } from "../../api/kinds/siteDelay";
@@ -9,7 +9,7 @@ import { bad, stuck, type Facts, type Finding, type Status } from "../run/status
 
 type ReplicaOf = NonNullable<Status["replicaOf"]>;
 
-/** Absent where it follows nobody, and nobody asks it to. */
+/** Omits `replicaOf` if the cluster is not a replica and is not configured to become one. */
 export function status(facts: Facts): Partial<Status> {
   const { cluster, members } = facts;
   const own = members.leader?.site;
@@ -32,8 +32,9 @@ export function status(facts: Facts): Partial<Status> {
 }
 
 /**
- * No primary says it at the moment. The link is kept by this status (other.ts): without it the row that names
- * this cluster would never come, and nobody would take writes.
+ * Used while no primary reports the site's role. This status keeps the link running (sourceCluster.ts).
+ * Without the link, the row that names this cluster as the writer would never arrive, and neither cluster
+ * would accept writes.
  */
 const mayStillFollow = ({ cluster, members, observed }: Facts): boolean =>
   cluster.status?.replicaOf !== undefined && (members.leader === undefined || observed.site !== undefined);
@@ -44,7 +45,10 @@ const sourceOf = ({ cluster, observed }: Facts): string | undefined =>
 const lagIn = (own: SiteStatus | undefined): Pick<ReplicaOf, "lag"> =>
   own?.lagMs === undefined ? {} : { lag: `${own.lagMs}ms` };
 
-/** It stays while there is no primary to tell it, and while the data of before a copy are kept. */
+/**
+ * Keeps the last value while there is no primary to report it, and while the data from before a clone is
+ * retained.
+ */
 function givenUpIn({ cluster, members: { leader }, observed }: Facts): Pick<ReplicaOf, "givenUp"> {
   const { givenUp: before } = cluster.status?.replicaOf ?? {};
   const { phase, problem, givenUp: told } = leader?.site ?? {};
@@ -66,14 +70,14 @@ function stateOf(facts: Facts, missing: number): ReplicaOf["state"] {
 }
 
 function followerState({ cluster, observed }: Facts, own: SiteStatus, missing: number): ReplicaOf["state"] {
-  // It is about to take the writes, and no watch tells when.
+  // The cluster is about to become the writer. No watch event signals that, and this state is polled.
   if (cluster.spec.replicaOf === undefined) return "Waiting";
   if (observed.site?.waitsFor !== undefined && own.problem === undefined) return "Waiting";
   if (own.isCurrent === true && missing === 0) return "Following";
   return own.problem === undefined ? "CatchingUp" : "Stalled";
 }
 
-/** Of what the other one had when it was last told. */
+/** Compares this cluster with the GTID set that the source last reported. */
 function missingIn({ cluster, members, observed: { site } }: Facts): number {
   const { executed, site: own } = members.leader ?? {};
   if (own?.archive) return 0;
@@ -81,7 +85,6 @@ function missingIn({ cluster, members, observed: { site } }: Facts): number {
   return countGtid(subtractGtid(parseGtidSet(site.executed), parseGtidSet(executed)));
 }
 
-/** What it waits for, or why it does not go on. */
 function messageOf(facts: Facts, missing: number): string | undefined {
   const { cluster, members, observed } = facts;
   const { phase, problem } = members.leader?.site ?? {};
@@ -122,7 +125,10 @@ function whyFollowing(facts: Facts, missing: number): string | undefined {
   return `It takes the writes when ${other} follows it: name this cluster in its spec.replicaOf.`;
 }
 
-/** An archive that is well may be so far behind: in a quiet hour it tells seldom how far it is. */
+/**
+ * A healthy archive can appear this far behind, because it rarely records its position while the source is
+ * idle.
+ */
 const ARCHIVE_MS = 300_000;
 
 export function conditions(facts: Facts): readonly Finding[] {
