@@ -44,9 +44,10 @@ async function give(
 ): Promise<Partial<Observed>> {
   const { name, namespace } = place;
   const other = await context.kube.get<MySQLCluster>(clusterRef(place));
-  if (!other) return { siteChange: `There is no cluster ${namespace}/${name} to give the writes to.` };
+  if (!other)
+    return { siteChange: `Cannot switch over to cluster ${namespace}/${name} because it does not exist.` };
   const denial = switchoverDenial(context.cluster, other);
-  if (denial) return { siteChange: `The switchover waits for ${denial.waitsFor}.` };
+  if (denial) return { siteChange: `The switchover is waiting for ${denial.waitsFor}.` };
   const { state = "Writing" } = other.status?.replicaOf ?? {};
   if (state === "Writing" && (await deposeIfReplaced(context, leader))) return {};
   const obstacle = whyNotYet(context, place, other);
@@ -54,10 +55,11 @@ async function give(
   const where = `${namespace}/${name}`;
   const own = ownLeader(context, leader.name);
   const to = await leaderOf(context, place, other.status?.primary);
-  if (!own || !to) return { siteChange: `The writes go to ${where} when both have a primary.` };
+  if (!own || !to)
+    return { siteChange: `The switchover to ${where} is waiting for both clusters to have a primary.` };
   const outcome = await handOver(own, { leader: to, clusterId });
-  const untold = whyNotOver(outcome);
-  return untold === undefined ? {} : { siteChange: `${where} ${untold}.` };
+  const siteChange = whyNotOver(outcome, where);
+  return siteChange === undefined ? {} : { siteChange };
 }
 
 /** Returns a status message, or undefined if both specs request the switchover. */
@@ -65,7 +67,7 @@ function whyNotYet({ name: c, namespace }: Context, place: Place, other: MySQLCl
   const where = `${place.namespace}/${place.name}`;
   const { cluster: followed, namespace: there = place.namespace } = other.spec.replicaOf ?? {};
   if (followed === c && there === namespace)
-    return `${where} still follows this cluster: remove its spec.replicaOf, and it takes the writes.`;
+    return `${where} is still configured as a replica of this cluster. To switch over to it, remove its spec.replicaOf.`;
   return other.status?.replicaOf?.source === `${namespace}/${c}`
     ? undefined
     : `${where} does not replicate from this cluster, so this cluster remains a writer. To switch over, make ${where} its replica first. To discard the data here instead, delete this cluster and its volumes and create it again.`;

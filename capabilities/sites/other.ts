@@ -23,8 +23,8 @@ export function whyUnfit({ metadata, spec }: MySQLCluster): string | undefined {
   const where = `${metadata.namespace}/${metadata.name}`;
   // Commits that an async source loses in a failover would remain on the replica unnoticed.
   if (spec.topology === "async")
-    return `${where} to have topology raft: with async it may lose what this one has`;
+    return `${where} to use topology raft (with async, it can lose transactions that were already replicated)`;
   return spec.group?.multiPrimary === true
-    ? `${where} to have one primary: remove its group.multiPrimary`
+    ? `${where} to have a single primary (remove its group.multiPrimary)`
     : undefined;
 }

@@ -33,14 +33,14 @@ async function step(
   { by, epoch }: { readonly by: string; readonly epoch: number },
 ): Promise<string | undefined> {
   const writer = own && (await writerOf(context, own, by));
-  if (!own || !writer) return `It waits for ${by} to have a primary.`;
+  if (!own || !writer) return `Waiting for ${by} to have a primary.`;
   try {
     const ids = [context.clusterId, ...context.formerClusterIds];
     const { waitsFor, needsCopy } = await bringBack({ leader: own, ids, epoch }, writer);
     if (needsCopy) return await copyAnew(context, epoch);
-    return waitsFor && `It waits for ${by} ${waitsFor}.`;
+    return waitsFor && `Rejoining as a replica of ${by}. Waiting for ${waitsFor}.`;
   } catch (error) {
-    return `It does not return to ${by} yet: ${errorText(error)}.`;
+    return `Cannot rejoin as a replica of ${by} yet: ${errorText(error)}.`;
   }
 }
 
@@ -61,6 +61,7 @@ async function copyAnew({ kube, name: c, namespace, members }: Context, epoch: n
   if (!restore) await kube.create({ ...kind, metadata: { name, namespace }, spec } as KubeObject);
   const { phase, conditions = [] } = restore?.status ?? {};
   const told = conditions.find(({ type }) => type === "Complete")?.message ?? "";
-  const how = phase === "Failed" ? "has failed; delete it for another try" : "copies the writer's data";
-  return `MySQLRestore ${name} ${how}. ${told} Why: ${members.leader?.site?.problem ?? "it cannot return"}.`;
+  const how = phase === "Failed" ? "has failed. Delete it to retry" : "is cloning the promoted cluster";
+  const cause = members.leader?.site?.problem ?? "this cluster cannot rejoin with its own data";
+  return `MySQLRestore ${name} ${how}. ${told} Reason for the clone: ${cause}.`;
 }

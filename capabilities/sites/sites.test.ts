@@ -69,7 +69,7 @@ describe("a switchover between sites", () => {
     expect(await run()).toEqual({ is: "named", reason: "it does not answer" });
     expect(asked).not.toContain("from reopen");
     [refuses, opens, asked.length] = [undefined, false, 0];
-    expect(await run()).toEqual({ is: "named", reason: "it has not opened yet" });
+    expect(await run()).toEqual({ is: "named", reason: "the target has not opened for writes yet" });
   });
 });
 
@@ -101,10 +101,10 @@ describe("rejoining a deposed site", () => {
   });
 
   test.each<[string, SiteStatus]>([
-    ["that still follows", { ...TAKEN, phase: "follows" }],
-    ["that has taken nothing", WRITES],
-    ["of another time", { ...TAKEN, taken: { epoch: 1, former: "a" } }],
-    ["of another cluster's writes", { ...TAKEN, taken: { epoch: 2, former: "c" } }],
+    ["is still a replica", { ...TAKEN, phase: "follows" }],
+    ["has recorded no takeover", WRITES],
+    ["took over in a different epoch", { ...TAKEN, taken: { epoch: 1, former: "a" } }],
+    ["took over from a different cluster", { ...TAKEN, taken: { epoch: 2, former: "c" } }],
   ])("discards nothing if the other site %s", async (_, status) => {
     expect((await run(status)).asked).toEqual(["await"]);
   });
@@ -112,7 +112,7 @@ describe("rejoining a deposed site", () => {
   test("marks no GTIDs while a member that may have the real transaction is unavailable", async () => {
     expect(await run(TAKEN, { absent: ["shop-2"] })).toEqual({
       asked: ["await", "return"],
-      waitsFor: "to have all its members: shop-2 must serve, or be removed",
+      waitsFor: "shop-2 in the promoted cluster to become ready or be removed",
     });
   });
 });

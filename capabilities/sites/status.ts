@@ -90,39 +90,40 @@ function messageOf(facts: Facts, missing: number): string | undefined {
   const { phase, problem } = members.leader?.site ?? {};
   const told = obstacleIn(observed) ?? problem;
   if (told !== undefined) return told;
-  if (phase === "returns") return `It gives up what ${sourceOf(facts)} lacks, and follows it then.`;
+  if (phase === "returns")
+    return `Discarding the transactions that ${sourceOf(facts)} does not have, in order to rejoin as its replica.`;
   if (phase === undefined && depositionOf(cluster))
-    return `${sourceOf(facts)} has taken the writes by force. This one follows it when it has a primary again.`;
+    return `${sourceOf(facts)} was promoted by force. This cluster will become its replica once it has a primary again.`;
   if (phase === "writes") return whyWriting(facts);
   return phase === "follows" ? whyFollowing(facts, missing) : undefined;
 }
 
 function obstacleIn({ site, restoring, siteFault, siteChange }: Facts["observed"]): string | undefined {
-  if (site?.waitsFor !== undefined) return `It waits for ${site.waitsFor}. ${siteChange ?? ""}`.trim();
+  if (site?.waitsFor !== undefined) return `Waiting for ${site.waitsFor}. ${siteChange ?? ""}`.trim();
   return restoring?.message ?? siteFault ?? siteChange;
 }
 
 function whyWriting(facts: Facts): string | undefined {
   const { spec } = facts.cluster;
-  if (movesIn(spec) || isByArchive(spec)) return "It has taken the writes: remove spec.replicaOf.";
+  if (movesIn(spec) || isByArchive(spec)) return "This cluster has been promoted. Remove spec.replicaOf.";
   if (!isFar(spec)) return undefined;
   const { problem } = facts.members.leader?.site?.far ?? {};
-  const unknown = problem === undefined ? "" : ` Nothing is known of that one: ${problem}.`;
-  return `It takes the writes until ${sourceOf(facts)} is promoted.${unknown}`;
+  const unknown = problem === undefined ? "" : ` The state of that cluster is unknown: ${problem}.`;
+  return `This cluster accepts writes until ${sourceOf(facts)} is promoted.${unknown}`;
 }
 
 function whyFollowing(facts: Facts, missing: number): string | undefined {
   const { cluster } = facts;
   const { archive } = facts.members.leader?.site ?? {};
   if (archive?.until !== undefined)
-    return `It follows by the archive, and has what was committed until ${archive.until}.`;
-  if (archive) return "It follows by the archive.";
-  if (missing > 0) return `It lacks ${missing} transactions.`;
+    return `Replicating from the binary log archive, which has been received up to ${archive.until}.`;
+  if (archive) return "Replicating from the binary log archive.";
+  if (missing > 0) return `This cluster is ${formatCount(missing, "transaction")} behind its source.`;
   if (cluster.spec.replicaOf !== undefined) return undefined;
   const other = sourceOf(facts) ?? "the other cluster";
   if (isOutsideName(sourceOf(facts)))
-    return `It takes the writes of ${other} by a promote: put spec.replicaOf back.`;
-  return `It takes the writes when ${other} follows it: name this cluster in its spec.replicaOf.`;
+    return `Removing spec.replicaOf does not cut over from ${other}. Restore the field, then run a promote operation.`;
+  return `To complete the promotion, set spec.replicaOf of ${other} to this cluster.`;
 }
 
 /**
@@ -140,12 +141,12 @@ export function conditions(facts: Facts): readonly Finding[] {
   const source = sourceOf(facts) ?? "the other cluster";
   if (own.problem !== undefined)
     return [
-      bad("Replicating", "Broken", `Does not follow ${source}: ${own.problem}.`),
+      bad("Replicating", "Broken", `Not replicating from ${source}: ${own.problem}.`),
       ...applierStalled(own, source),
     ];
   const { lagMs = 0 } = own;
   return lagMs > lagMaxMs(facts.cluster) + siteDelayMs(facts.cluster.spec) + (own.archive ? ARCHIVE_MS : 0)
-    ? [bad("Replicating", "Lagging", `Behind ${source} by ${Math.round(lagMs / 1_000)} s.`)]
+    ? [bad("Replicating", "Lagging", `Replication is ${Math.round(lagMs / 1_000)} s behind ${source}.`)]
     : [];
 }
 
