@@ -37,7 +37,7 @@ beforeEach(() => void (w = new PlayedOperations()));
 test("creates no instance until a Job has copied the data, and mounts the Secret in the Job and the link", async () => {
   w.kube.put(sample({ replicaOf }));
   await w.run();
-  expect(JSON.stringify(w.cluster().status)).toContain("Waits for Secret old, which does not exist.");
+  expect(JSON.stringify(w.cluster().status)).toContain("Waiting for Secret old, which does not exist.");
   putSecret();
   await w.run();
   expect(w.sets()).toEqual([]);
@@ -97,7 +97,7 @@ describe("promote", () => {
     expect(w.cluster().status?.replicaOf).toMatchObject({ state: "Following", source: "first:3307" });
     w.ask("act", { type: "promote" });
     await w.run();
-    expect(w.waits("act")).toBe("Waits for first:3307 to take no more writes.");
+    expect(w.waits("act")).toBe("Waiting for first:3307 to take no more writes.");
     site({ phase: "writes", epoch: 1 });
     await w.run();
     expect(w.status("act").phase).toBe("Succeeded");
@@ -201,7 +201,7 @@ describe("promote", () => {
     };
     expect(await force("open", true)).toMatch(/is reachable and accepts writes/);
     outside = { ...OPEN, isWritable: false };
-    expect(await force("asks", false)).toMatch(/What may be lost/);
+    expect(await force("asks", false)).toMatch(/Possible data loss/);
     expect(asked.map((request) => request.do)).not.toContain("take");
     await force("takes", true);
     await w.run();

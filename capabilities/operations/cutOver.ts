@@ -7,6 +7,7 @@ import { errorText } from "../../api/kinds/errorText";
 import { outsideName } from "../../api/kinds/outside";
 import { countGtid, formatGtidSet, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import { WANTED_MS, type SiteAnswer, type SiteRequest } from "../../api/wire/site";
+import { formatCount } from "../../lib/formatCount";
 import { clusterRef, ownLeader } from "../run/otherCluster";
 import {
   beforeOf,
@@ -83,7 +84,7 @@ const waits = (waitsFor: string, loss?: string): Decision<Effect> => ({
 function done(situation: Situation): Decision<Effect> {
   const { name } = situation.cluster.metadata;
   const loss = recordedLoss(situation);
-  const lost = loss === undefined ? "" : ` What may be lost: ${loss}`;
+  const lost = loss === undefined ? "" : ` Possible data loss: ${loss}`;
   const end = succeeded(
     `Promoted ${name}: it now accepts writes and no longer replicates from ${sourceOf(situation)}. Keep that server read-only. To be able to fail back, make it replicate from this cluster now (docs/migration.md).${lost}`,
   );
@@ -103,7 +104,7 @@ async function carryOut(effect: Exclude<Effect, "finish">, acting: Acting): Prom
     do: "cutOver",
     forMs: effect === "wait" ? WANTED_MS : 0,
   });
-  if (status.phase !== "follows") return waits("it to open");
+  if (status.phase !== "follows") return waits("the primary to open for writes");
   if (effect === "stop") return { steps: step("Skipped"), end: givenUp(situation) };
   if (status.problem !== undefined) return waits(`replication to resume: ${status.problem}`);
   if (outside?.open !== undefined) return waits(outside.open);
@@ -174,7 +175,8 @@ async function force({ situation, order }: Acting): Promise<Decision<Effect>> {
     end: failed(why, "Refused"),
   });
   const { status, outside, gtids } = await order({ do: "ask", check: false });
-  if (status.phase !== "follows" || !members.leader) return waits("it to open", recordedLoss(situation));
+  if (status.phase !== "follows" || !members.leader)
+    return waits("the primary to open for writes", recordedLoss(situation));
   if (outside?.isWritable === true)
     return refused(
       `${source} is reachable and accepts writes. Use a planned promotion, which loses no data.`,
@@ -183,13 +185,13 @@ async function force({ situation, order }: Acting): Promise<Decision<Effect>> {
   const loss = lossOf({ ...members.leader, executed: gtids, site }, { answers: [] }, now);
   if (operation.spec.promote?.acceptDataLoss !== true) {
     const how = `Porpoise cannot keep ${source} read-only if it comes back. To proceed, retry with acceptDataLoss: true.`;
-    return refused(`${cluster.metadata.name} can be promoted. What may be lost: ${loss} ${how}`);
+    return refused(`${cluster.metadata.name} can be promoted. Possible data loss: ${loss} ${how}`);
   }
   if (recordedLoss(situation) === undefined) return waits("the possible data loss to be recorded", loss);
   const taken = await order({ do: "take", epoch: status.epoch + 1 });
   return waits(
     taken.missing === 0
-      ? "it to open"
+      ? "the primary to open for writes"
       : `the primary to apply ${formatCount(taken.missing, "received transaction")}`,
     loss,
   );

@@ -87,7 +87,7 @@ test("a rejected quorum recovery is retried for three minutes and then fails", a
   ask({ acceptDataLoss: true });
   await w.run();
   expect(w.waits("help")).toMatch(
-    /^Waits for shop-1 to accept the quorum recovery: shop-0 holds transactions/,
+    /^Waiting for shop-1 to accept the quorum recovery: shop-0 holds transactions/,
   );
   w.nowMs += 200_000;
   await w.run();
@@ -119,7 +119,7 @@ test("with quorum, failover enables failover.auto for the election and then rest
   await w.run();
   expect(w.cluster().spec.failover?.auto).toBe(true);
   await w.run();
-  expect(w.waits("help")).toBe("Waits for the members to elect a primary.");
+  expect(w.waits("help")).toBe("Waiting for the members to elect a primary.");
   w.lead("shop-2", 2);
   await w.run();
   expect(w.status("help").result).toBe(

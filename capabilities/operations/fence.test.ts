@@ -40,7 +40,7 @@ test("fence stops mysqld and records the requester, and unfence starts it again"
   expect(fencesOf(w.cluster())["shop-2"]).toMatchObject({ by: "MySQLOperation off" });
   await w.run();
   expect(told("shop-2")).toMatchObject([{ name: "shop-2", by: "MySQLOperation off" }]);
-  expect(w.waits("off")).toBe("Waits for shop-2 to stop its mysqld.");
+  expect(w.waits("off")).toBe("Waiting for shop-2 to stop its mysqld.");
   goOff("shop-2");
   await w.run();
   expect(w.status("off").result).toBe(
@@ -53,7 +53,7 @@ test("fence stops mysqld and records the requester, and unfence starts it again"
   expect(fenced()).toEqual([]);
   await w.run();
   expect(told("shop-2")).toBeUndefined();
-  expect(w.waits("on")).toBe("Waits for shop-2 to become ready (is fenced).");
+  expect(w.waits("on")).toBe("Waiting for shop-2 to become ready (is fenced).");
   serve();
   await w.run();
   expect(w.status("on").result).toBe("shop-2 is ready again.");
@@ -96,7 +96,7 @@ test("does not fence an instance that is needed for quorum, unless forced", asyn
   w.agents.members.set("shop-0", { ...leader, quorum: { voters: 3, needed: 2, alive: 2 } });
   await w.run();
   await w.run();
-  expect(w.waits("off")).toBe("Waits for a majority of the voters without shop-2.");
+  expect(w.waits("off")).toBe("Waiting for enough healthy voters to keep quorum without shop-2.");
   expect(fenced()).toEqual(["shop-1"]);
   w.cancel("off");
   await w.run();
@@ -124,7 +124,7 @@ test("withdraws the fence if the operation times out before mysqld stops", async
   await w.run();
   w.nowMs += 300_000;
   await w.run();
-  expect(w.status("off").result).toBe("Not done within 5m: waited for shop-2 to stop its mysqld.");
+  expect(w.status("off").result).toBe("Timed out after 5m while waiting for shop-2 to stop its mysqld.");
   expect(fenced()).toEqual([]);
 });
 

@@ -7,6 +7,7 @@ import { fencesOf, formatFences, type Fences } from "../../api/kinds/fences";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { refOf } from "../../kube/objects";
 import { rfc3339 } from "../../kube/time";
+import { formatCount } from "../../lib/formatCount";
 import type { ObservedInstance } from "../cluster/instance";
 import type { Context } from "../run/context";
 import {
@@ -132,7 +133,9 @@ function obstacle({ operation, members, busy, settling }: Situation, name: strin
   if (busy !== undefined) return busy;
   if (!members.leader) return "a primary";
   const instance = members.all.find((one) => one.name === name);
-  return instance && members.mayLose(instance) ? undefined : `a majority of the voters without ${name}`;
+  return instance && members.mayLose(instance)
+    ? undefined
+    : `enough healthy voters to keep quorum without ${name}`;
 }
 
 /** Withdraws fences that were requested but have not taken effect. */

@@ -70,7 +70,7 @@ test("a rebuild from a backup starts the pod only after a Job has restored the n
   await w.run();
   expect(set().spec?.replicas).toBe(0);
   expect(w.steps("act")).toEqual(["empty shop-2 Succeeded", "restore shop-2 Running"]);
-  expect(w.waits("act")).toMatch(/^Waits for the volume of shop-2: Restoring s3:.*nightly/);
+  expect(w.waits("act")).toMatch(/^Waiting for the volume of shop-2: Restoring s3:.*nightly/);
   w.end(jobName(), GOOD_RESULT);
   await w.run();
   await w.run();
@@ -97,7 +97,7 @@ test("a failed restore deletes the partial volume, emits an event and falls back
   expect(set().spec?.replicas).toBe(1);
   joined();
   await w.run();
-  expect(w.status("act").result).toBe("Rebuilt shop-2 from the other members' data.");
+  expect(w.status("act").result).toBe("Rebuilt shop-2 by cloning another instance.");
 });
 
 test("falls back to cloning when the restore Job has not started after 15 minutes", async () => {

@@ -95,7 +95,7 @@ function next(situation: Situation): Decision<Recover> {
       waitsFor: `${name} to accept writes`,
     };
   const what = `Recovered from quorum loss: ${name} is the primary, with the new cluster ID ${writer.clusterId ?? ""}. The other instances will clone its data.`;
-  const lost = told === undefined ? "" : ` What may be lost: ${told}`;
+  const lost = told === undefined ? "" : ` Possible data loss: ${told}`;
   return { steps: steps(["Succeeded", "Succeeded", "Succeeded"], told), end: succeeded(`${what}${lost}`) };
 }
 

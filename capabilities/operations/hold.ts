@@ -2,8 +2,9 @@
  * Handles the operations of a cluster that is not being reconciled because it is paused, invalid, being
  * deleted or missing.
  */
+import { formatCount } from "../../lib/formatCount";
 import { writeRecord } from "../records/store";
-import { cancelled, failed, type Procedures } from "./decision";
+import { buildTimeoutOutcome, CANCELLED_BEFORE_START, cancelled, failed, type Procedures } from "./decision";
 import { close, keepQueued, openOperations, type OperationStore } from "./store";
 import { isTimedOut, withSteps, type Operation, type RecordStatus } from "./record";
 
@@ -47,7 +48,7 @@ async function holdRunning(
   const isToEnd = spec.cancel === true || isTimedOut(operation, store.now);
   const isWhole = store.procedures[spec.type]?.isWhole(status) === true;
   if (!isToEnd || !isWhole) {
-    const waitsFor = isToEnd ? `${why}, to end what is half done` : why;
+    const waitsFor = isToEnd ? `${why}, so that a partly completed step can finish` : why;
     await writeRecord(store, operation, withSteps(status, steps, { now: store.now, waitsFor }));
   } else if (spec.cancel === true) {
     const done = steps.filter(({ phase }) => phase === "Succeeded").length;

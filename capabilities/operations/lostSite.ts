@@ -8,6 +8,7 @@ import { countGtid, formatGtidSet, parseGtidSet, subtractGtid } from "../../api/
 import { farIn } from "../../api/kinds/outside";
 import type { SiteAnswer } from "../../api/wire/site";
 import type { MemberStatus } from "../../api/wire/memberStatus";
+import { formatCount } from "../../lib/formatCount";
 import { openMembers } from "../cluster/members/leadership";
 import { clusterIdsOf } from "../cluster/siteRole";
 import type { Context } from "../run/context";

@@ -34,7 +34,7 @@ test("stop sets spec.stopped and succeeds when all pods are deleted", async () =
   expect(w.status("stop")).toMatchObject({ phase: "Running", before: { stopped: "false" } });
   await w.run();
   expect(w.steps("stop")).toEqual(["set spec.stopped: true Succeeded", "pods go Running"]);
-  expect(w.waits("stop")).toMatch(/^Waits for shop-0/);
+  expect(w.waits("stop")).toMatch(/^Waiting for shop-0/);
   goDown();
   await w.run();
   expect(w.status("stop")).toMatchObject({
@@ -63,7 +63,7 @@ test("start succeeds when all instances are ready", async () => {
   w.serve(VOTERS);
   w.agents.members.delete("shop-2");
   await w.run();
-  expect(w.waits("start")).toMatch(/^Waits for shop-2 to become ready/);
+  expect(w.waits("start")).toMatch(/^Waiting for shop-2 to become ready/);
   w.serve(VOTERS);
   await w.run();
   expect(w.status("start")).toMatchObject({
@@ -139,5 +139,8 @@ test("a running restart operation fails when spec.stopped is set", async () => {
   await w.run();
   w.change({ stopped: true });
   await w.run();
-  expect(w.status("act")).toMatchObject({ phase: "Failed", result: "shop was stopped meanwhile." });
+  expect(w.status("act")).toMatchObject({
+    phase: "Failed",
+    result: "shop was stopped during the operation.",
+  });
 });

@@ -29,7 +29,7 @@ test("a promotion changes nothing until the cluster is replicating", async () =>
   w.ask("act", { type: "promote" });
   await w.run();
   expect(w.status("act").phase).toBe("Queued");
-  expect(w.waits("act")).toMatch(/^Waits for this cluster to replicate from east\/shop: /);
+  expect(w.waits("act")).toMatch(/^Waiting for this cluster to replicate from east\/shop: /);
   expect(east().spec.replicaOf).toBeUndefined();
 });
 
@@ -80,7 +80,7 @@ test("a promotion moves replicaOf, reports the source's progress and succeeds wh
   const message = "retail/shop lacks 40 transactions.";
   w.kube.put({ ...east(), status: { replicaOf: { state: "Writing", message } } } as MySQLCluster);
   await w.run();
-  expect(w.waits("act")).toBe("Waits for east/shop to switch over. retail/shop lacks 40 transactions.");
+  expect(w.waits("act")).toBe("Waiting for east/shop to switch over. retail/shop lacks 40 transactions.");
   site({ phase: "writes", epoch: 1, writer: "b" });
   await w.run();
   expect(w.status("act")).toMatchObject({

@@ -18,7 +18,7 @@ test("the older of two operations runs first, and the other reports what it is w
   w.ask("a-second", { type: "switchover" });
   await w.run();
   expect([phase("b-first"), phase("a-second")]).toEqual(["Running", "Queued"]);
-  expect(w.waits("a-second")).toBe("Waits for MySQLOperation b-first to finish.");
+  expect(w.waits("a-second")).toBe("Waiting for MySQLOperation b-first to finish.");
   expect(w.events("Queued")).toHaveLength(1);
   w.lead("shop-1", 2);
   await w.run();
@@ -45,7 +45,7 @@ test("an operation with at: window waits without timing out or blocking other op
   w.nowMs += 1_000;
   w.ask("now", { type: "switchover" });
   await w.run();
-  expect(w.waits("at-night")).toBe("Waits for the maintenance window at 2026-11-24T03:00:00Z.");
+  expect(w.waits("at-night")).toBe("Waiting for the maintenance window at 2026-11-24T03:00:00Z.");
   expect([phase("at-night"), phase("now")]).toEqual(["Queued", "Running"]);
   w.lead("shop-1", 2);
   await w.run();
@@ -55,7 +55,7 @@ test("an operation with at: window waits without timing out or blocking other op
   expect(phase("at-night")).toBe("Running");
   w.nowMs = Date.parse("2026-11-24T04:30:00Z");
   await w.run();
-  expect(w.status("at-night").result).toMatch(/^Not done within 1h/);
+  expect(w.status("at-night").result).toMatch(/^Timed out after 1h/);
 });
 
 test("an operation that is cancelled in the queue never starts", async () => {
@@ -90,7 +90,7 @@ test("an operation waits while its cluster is paused and starts afterwards", asy
   w.change({ paused: true });
   w.ask("act", { type: "switchover" });
   expect(await w.run()).toEqual({ requeueAfterMs: 10_000 });
-  expect(w.waits("act")).toBe("Waits for shop to be unpaused.");
+  expect(w.waits("act")).toBe("Waiting for shop to be unpaused.");
   expect(w.agents.asked).toEqual([]);
   w.change({});
   await w.run();
@@ -98,8 +98,8 @@ test("an operation waits while its cluster is paused and starts afterwards", asy
 });
 
 describe("a running operation on a paused cluster", () => {
-  const PAUSED = "Waits for shop to be unpaused.";
-  const HALF = "Waits for shop to be unpaused, to end what is half done.";
+  const PAUSED = "Waiting for shop to be unpaused.";
+  const HALF = "Waiting for shop to be unpaused, so that a partly completed step can finish.";
 
   test("a cancelled restart ends immediately", async () => {
     w.ask("act", { type: "restart" });
@@ -123,7 +123,7 @@ describe("a running operation on a paused cluster", () => {
     await w.run();
     expect(w.status("act")).toMatchObject({
       phase: "Failed",
-      result: "Not done within 1m: waited for shop to be unpaused.",
+      result: "Timed out after 1m while waiting for shop to be unpaused.",
     });
     expect(w.status("act").conditions?.[1]?.reason).toBe("TimedOut");
     const before = w.deleted("Pod");
@@ -197,7 +197,7 @@ test("an operation waits for a missing cluster and fails when its cluster is bei
   w.kube.objects.delete("MySQLCluster retail/shop");
   w.ask("act", { type: "switchover" });
   await w.run();
-  expect(w.waits("act")).toBe("Waits for cluster shop, which does not exist.");
+  expect(w.waits("act")).toBe("Waiting for cluster shop, which does not exist.");
   w.kube.put({ ...shop, metadata: { ...shop.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
   await w.run();
   expect(w.status("act")).toMatchObject({ phase: "Failed", result: "Cluster shop is being deleted." });

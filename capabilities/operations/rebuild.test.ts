@@ -62,13 +62,13 @@ test("rebuild deletes the volume and the pod, and succeeds when the new member i
   comeBack("shop-2");
   await w.run();
   expect(w.steps("act")).toEqual(["empty shop-2 Succeeded", "clone shop-2 Running"]);
-  expect(w.waits("act")).toBe("Waits for shop-2 to become ready (cloning).");
+  expect(w.waits("act")).toBe("Waiting for shop-2 to become ready (cloning).");
   join("shop-2");
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Succeeded",
     progress: "2/2",
-    result: "Rebuilt shop-2 from the other members' data.",
+    result: "Rebuilt shop-2 by cloning another instance.",
   });
   expect(removed()).toHaveLength(2);
 });
@@ -139,7 +139,7 @@ test("rebuild waits while the instance is needed for quorum, even with force", a
   w.agents.members.delete("shop-1");
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
   await w.run();
-  expect(w.waits("act")).toBe("Waits for a majority of the voters without shop-2.");
+  expect(w.waits("act")).toBe("Waiting for enough healthy voters to keep quorum without shop-2.");
   expect(removed()).toEqual([]);
 });
 
@@ -147,7 +147,7 @@ test("rebuild waits for the other instances to become ready", async () => {
   w.agents.members.set("shop-1", { ...w.agents.members.get("shop-1")!, ready: false, phase: "is slow" });
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await w.run();
-  expect(w.waits("act")).toBe("Waits for shop-1 to become ready (is slow).");
+  expect(w.waits("act")).toBe("Waiting for shop-1 to become ready (is slow).");
   expect(removed()).toEqual([]);
 });
 
@@ -161,7 +161,7 @@ test("rebuild waits while an unmanaged Service has a name that the pod needs, ev
   foreignService("shop-primary");
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
   await w.run();
-  expect(w.waits("act")).toBe("Waits for Service retail/shop-primary to be out of the way of shop-2.");
+  expect(w.waits("act")).toBe("Waiting for Service retail/shop-primary to be out of the way of shop-2.");
   expect(removed()).toEqual([]);
 });
 

@@ -9,6 +9,7 @@
  * deletion, because anyone who can write it could name any volume. Every check is therefore repeated before
  * deleting a volume, and again before deleting the pod that uses it.
  */
+import { formatCount } from "../../lib/formatCount";
 import { isStopped } from "../cluster/cluster";
 import { isAwaited, isBlocked } from "../run/blocked";
 import { restartsOf } from "../run/restarts";
@@ -105,10 +106,10 @@ function decide(situation: RebuildSituation, onlyFinish = false): Decision<Empty
 function resultOf(situation: RebuildSituation, names: readonly string[]): string {
   const filled = names.filter((name) => situation.claims.get(name)?.filled === true);
   if (!isFromBackup(situation) || filled.length === 0)
-    return `Rebuilt ${names.join(", ")} from the other members' data.`;
+    return `Rebuilt ${names.join(", ")} by cloning another instance.`;
   const each = filled.map((name) => `${name} from backup ${beforeOf(situation, BACKUP(name)) ?? "data"}`);
   const others = names.filter((name) => !filled.includes(name));
-  const copied = others.length === 0 ? "" : `, and ${others.join(", ")} from the other members' data`;
+  const copied = others.length === 0 ? "" : `, and ${others.join(", ")} by cloning another instance`;
   return `Rebuilt ${each.join(", ")} and the primary's binary logs${copied}.`;
 }
 
@@ -208,7 +209,7 @@ function waits(situation: Situation, instance: ObservedInstance): string | undef
   if (isBlocked(instance)) return instance.target?.blockedBy;
   if (isRolling(situation) && lacks(instance, situation) === undefined)
     return "the rolling restart to finish";
-  if (!members.mayLose(instance)) return `a majority of the voters without ${instance.name}`;
+  if (!members.mayLose(instance)) return `enough healthy voters to keep quorum without ${instance.name}`;
   if (operation.spec.force) return undefined;
   const others = members.all.filter((one) => one.name !== instance.name && isAwaited(one));
   return others.map((one) => lacks(one, situation)).find((why) => why !== undefined);

@@ -13,7 +13,14 @@ import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { pendingEffect } from "../run/pendingEffects";
 import { scaling } from "../run/status/scaling";
-import { cancelled, failed, type Decision, type Procedure, type Situation } from "./decision";
+import {
+  buildTimeoutOutcome,
+  CANCELLED_BEFORE_START,
+  failed,
+  type Decision,
+  type Procedure,
+  type Situation,
+} from "./decision";
 import { begun, isTimedOut, withSteps, type End, type Operation } from "./record";
 import { close, keepQueued, openOperations, type Operations, type OperationStore } from "./store";
 
@@ -162,7 +169,7 @@ const waitOf = ({ waitsFor }: Decision): { readonly waitsFor?: string } =>
 function decide(how: Procedure, situation: Situation): Decision {
   const { operation, now, cluster } = situation;
   if (isStopped(cluster) && !how.alsoWhileStopped) {
-    const end = failed(`${cluster.metadata.name} was stopped meanwhile.`);
+    const end = failed(`${cluster.metadata.name} was stopped during the operation.`);
     return { steps: operation.status?.steps ?? [], end };
   }
   const decision = operation.spec.cancel === true ? how.cancel(situation) : how.next(situation);

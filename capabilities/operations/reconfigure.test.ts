@@ -39,7 +39,7 @@ test("reconfigure applies a dynamic option online and keeps its spelling in the 
   expect(w.status("tune").before).toEqual({ "max-connections": "100" });
   w.change(w.cluster().spec);
   await w.run();
-  expect(w.waits("tune")).toBe("Waits for shop-0 to apply the options.");
+  expect(w.waits("tune")).toBe("Waiting for shop-0 to apply the options.");
   w.serve(VOTERS);
   await w.run();
   expect(w.status("tune")).toMatchObject({
@@ -125,7 +125,7 @@ test.each([
     name: "timed out",
     more: { timeout: "5m" },
     end: () => void (w.nowMs += 300_000),
-    result: /^Not done within 5m: waited for .* Reverted /,
+    result: /^Timed out after 5m while waiting for .* Reverted /,
   },
 ])("a reconfigure that ends as $name restores the previous values", async ({ more, end, result }) => {
   ask({ max_connections: 300 }, more);

@@ -4,6 +4,7 @@
  * start with an option falls back to the previous options and reports that (configure.md), so an invalid
  * value costs one restart of one replica.
  */
+import { toolsByField } from "../../api/kinds/managers";
 import { errorText } from "../../api/kinds/errorText";
 import { formatValue, spelledIn, type Config } from "../../api/plan/configChange";
 import { isUndone } from "../../kube/errors";
@@ -19,7 +20,6 @@ import {
   type Procedure,
   type Situation,
 } from "./decision";
-import { managerOf } from "./managerOf";
 import { obstacleOf, type Obstacle } from "./optionsInForce";
 import type { End, StepNow } from "./record";
 

@@ -63,7 +63,7 @@ export function isExpired({ spec, status }: Operation, now: Date): boolean {
 }
 
 export function queued({ metadata, status = {} }: Operation, waitsFor: string, now: Date): RecordStatus {
-  const conditions = told(status, { reason: "Queued", message: `Waits for ${waitsFor}.` }, now);
+  const conditions = told(status, { reason: "Queued", message: `Waiting for ${waitsFor}.` }, now);
   return { ...status, phase: "Queued", observedGeneration: metadata.generation, conditions };
 }
 
@@ -88,7 +88,7 @@ export function withSteps(
 ): RecordStatus {
   const dated = steps.map((step) => datedStep(step, status.steps, now));
   const done = dated.filter(({ phase }) => phase === "Succeeded" || phase === "Skipped").length;
-  const message = waitsFor === undefined ? "The operation is in progress." : `Waits for ${waitsFor}.`;
+  const message = waitsFor === undefined ? "The operation is in progress." : `Waiting for ${waitsFor}.`;
   const conditions = told(status, { reason: "Running", message }, now);
   return { ...status, steps: dated, progress: `${done}/${dated.length}`, conditions };
 }

@@ -3,6 +3,7 @@
  * checks. The pods are recorded by UID, so a pod that is replaced for any reason counts as restarted.
  */
 import { restartSteps } from "../../api/plan/rollout";
+import { formatCount } from "../../lib/formatCount";
 import {
   beforeOf,
   cancelled,

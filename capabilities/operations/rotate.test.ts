@@ -45,10 +45,10 @@ test("requests each generated password once and succeeds when all have changed",
   const asked = askedAt("api");
   expect(asked).toBeDefined();
   expect([askedAt("web"), askedAt("own"), askedAt("elsewhere")]).toEqual([asked, undefined, undefined]);
-  expect(w.waits("act")).toBe("Waits for new passwords for api, web.");
+  expect(w.waits("act")).toBe("Waiting for new passwords for api, web.");
   renew("api");
   await w.run();
-  expect(w.waits("act")).toBe("Waits for new passwords for web.");
+  expect(w.waits("act")).toBe("Waiting for new passwords for web.");
   renew("web");
   await w.run();
   expect(w.status("act")).toMatchObject({

@@ -9,6 +9,7 @@ import { API_VERSION } from "../../api/kinds/names";
 import { refOf, type KubeObject } from "../../kube/objects";
 import type { Kube } from "../../kube/port";
 import { rfc3339 } from "../../kube/time";
+import { formatCount } from "../../lib/formatCount";
 import { admittedBy } from "../records/store";
 import type { Context } from "../run/context";
 import {

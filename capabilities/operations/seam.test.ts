@@ -68,7 +68,7 @@ test("a custom procedure runs to completion", async () => {
   await w.run();
   expect(rung()).toBe("shop-0");
   expect(w.status("act")).toMatchObject({ phase: "Running", progress: "0/1", before: { ringer: "shop-0" } });
-  expect(w.waits("act")).toBe("Waits for somebody to hear it.");
+  expect(w.waits("act")).toBe("Waiting for somebody to hear it.");
   bell("heard");
   await w.run();
   expect(w.status("act")).toMatchObject({
@@ -85,8 +85,8 @@ test("a custom procedure waits for its precondition and for earlier operations",
   w.nowMs += 1_000;
   ask("second");
   await w.run();
-  expect(w.waits("first")).toBe("Waits for a primary to ring.");
-  expect(w.waits("second")).toBe("Waits for MySQLOperation first to finish.");
+  expect(w.waits("first")).toBe("Waiting for a primary to ring.");
+  expect(w.waits("second")).toBe("Waiting for MySQLOperation first to finish.");
 });
 
 test("a custom procedure can be cancelled while it runs and while its cluster is paused", async () => {
@@ -110,7 +110,7 @@ test("a custom procedure runs its own cleanup after a timeout", async () => {
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
-    result: "Not done within 5m: waited for somebody to hear it.",
+    result: "Timed out after 5m while waiting for somebody to hear it.",
   });
   expect(rung()).toBe("");
 });
@@ -120,7 +120,10 @@ test("a custom procedure fails when its cluster is stopped", async () => {
   await w.run();
   w.change({ stopped: true });
   await w.run();
-  expect(w.status("act")).toMatchObject({ phase: "Failed", result: "shop was stopped meanwhile." });
+  expect(w.status("act")).toMatchObject({
+    phase: "Failed",
+    result: "shop was stopped during the operation.",
+  });
 });
 
 test("an operation type without a procedure is rejected", async () => {

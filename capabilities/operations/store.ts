@@ -60,7 +60,7 @@ export async function keepQueued(
 ): Promise<void> {
   const isNew = operation.status?.phase === undefined;
   await writeRecord(store, operation, queued(operation, waitsFor, store.now));
-  if (isNew) await recordEvent(store, operation, "Queued", `Waits for ${waitsFor}.`);
+  if (isNew) await recordEvent(store, operation, "Queued", `Waiting for ${waitsFor}.`);
 }
 
 /** Stores the outcome, emits an event and stops tracking the operation. */

@@ -22,7 +22,7 @@ test("requests the switchover once, and records the result, duration and event w
   });
   await w.run();
   expect(asked()).toEqual(["transfer shop-0"]);
-  expect(w.waits("act")).toBe("Waits for another to lead.");
+  expect(w.waits("act")).toBe("Waiting for a new primary.");
   w.lead("shop-2", 2);
   await w.run();
   expect(w.steps("act")).toEqual(["hand over Succeeded", "open Succeeded"]);
@@ -113,7 +113,7 @@ test("a rejection that follows an unanswered request does not fail the switchove
   };
   w.ask("act", { type: "switchover" });
   await w.run();
-  expect(w.waits("act")).toBe("Waits for the primary to confirm the switchover: no answer in time.");
+  expect(w.waits("act")).toBe("Waiting for the primary to confirm the switchover: no answer in time.");
   agents.transfer = transfer;
   agents.transferAnswer = { accepted: false, reason: "shop-0 is quiescing; try again when it is open" };
   await w.run();
@@ -177,7 +177,7 @@ test("a switchover waits for a long transaction, and records it if it is interru
   await w.run();
   await w.run();
   expect(w.steps("act")).toEqual(["hand over Pending", "open Pending"]);
-  expect(w.waits("act")).toBe(`Waits for a safe point to switch over: ${reason}.`);
+  expect(w.waits("act")).toBe(`Waiting for a safe point to switch over: ${reason}.`);
   w.agents.transferAnswer = { accepted: true, term: 1, loses: "the transaction of connection 5" };
   await w.run();
   w.lead("shop-1", 2);

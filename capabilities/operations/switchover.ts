@@ -82,7 +82,7 @@ function isOnItsWay(situation: Situation): boolean {
 }
 
 function awaitOther(situation: Situation, primary: MemberStatus): Decision<Transfer> {
-  const waiting = { steps: steps("Succeeded", "Running", lost(situation)), waitsFor: "another to lead" };
+  const waiting = { steps: steps("Succeeded", "Running", lost(situation)), waitsFor: "a new primary" };
   if (askedMs(situation) < HANDING_OVER_MAX_MS) return waiting;
   const result = `${primary.name} accepted the switchover but is still the primary ${inTerm(primary)} (${primary.phase}).`;
   return { ...waiting, end: failed(result) };
@@ -166,7 +166,7 @@ async function transfer(context: Context, { operation }: Situation, { from, to }
 function transferred(situation: Situation, answer: Answer): Decision<Transfer> {
   if (answer.accepted) {
     const message = answer.loses === undefined ? undefined : `Interrupted: ${answer.loses}`;
-    return { steps: steps("Succeeded", "Running", message), waitsFor: "another to lead" };
+    return { steps: steps("Succeeded", "Running", message), waitsFor: "a new primary" };
   }
   if (answer.waits)
     return { steps: steps("Pending", "Pending"), waitsFor: `a safe point to switch over: ${answer.why}` };

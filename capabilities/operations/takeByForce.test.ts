@@ -168,7 +168,7 @@ describe("a forced promotion", () => {
     expect(w.status("act")).toMatchObject({
       phase: "Succeeded",
       result: expect.stringMatching(
-        /^Promoted retail\/shop: it now accepts writes. What may be lost: .+:8-9/,
+        /^Promoted retail\/shop: it now accepts writes. Possible data loss: .+:8-9/,
       ),
     });
     expect(east().spec.replicaOf).toEqual({ cluster: "shop", namespace: "retail" });

@@ -9,6 +9,7 @@ import { errorText } from "../../api/kinds/errorText";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { isByArchive, isFar } from "../../api/kinds/outside";
 import { formatTakeover, takeoverOf } from "../../api/kinds/siteRole";
+import { formatCount } from "../../lib/formatCount";
 import { openMembers } from "../cluster/members/leadership";
 import type { Context } from "../run/context";
 import { clusterRef, ownLeader, placeIn } from "../run/otherCluster";
@@ -122,7 +123,7 @@ function ask(situation: Now): Decision<Effect> {
   if (operation.spec.promote?.acceptDataLoss === true)
     return { steps: steps("Succeeded", "Running", loss), effect: "take" };
   const how = `Bring ${source} back, or retry with acceptDataLoss: true.`;
-  return refused(`${name} can be promoted. What may be lost: ${loss} ${how}`, loss);
+  return refused(`${name} can be promoted. Possible data loss: ${loss} ${how}`, loss);
 }
 
 const lossIn = (situation: Situation): string | undefined => recorded(situation, ASK)?.message;
@@ -134,7 +135,7 @@ function take(situation: Now): Decision<Effect> {
     return { steps: steps("Succeeded", "Running", loss), effect: "take" };
   const { name, namespace } = situation.cluster.metadata;
   const end = succeeded(
-    `Promoted ${namespace}/${name}: it now accepts writes. What may be lost: ${loss ?? ""}`,
+    `Promoted ${namespace}/${name}: it now accepts writes. Possible data loss: ${loss ?? ""}`,
   );
   return { steps: steps("Succeeded", "Succeeded", loss), effect: "change places", end };
 }
@@ -169,7 +170,9 @@ async function order(context: Context, situation: Now): Promise<Decision<Effect>
   try {
     const { missing } = await leader.order({ do: "take", epoch });
     return waits(
-      missing === 0 ? "it to open" : `the primary to apply ${formatCount(missing, "received transaction")}`,
+      missing === 0
+        ? "the primary to open for writes"
+        : `the primary to apply ${formatCount(missing, "received transaction")}`,
     );
   } catch (error) {
     return waits(`the primary to accept the request: ${errorText(error)}`);

@@ -153,7 +153,7 @@ describe("a forged rebuild status", () => {
     w.forge("act", record("shop-2"));
     await w.run();
     expect(claims()).toBe(3);
-    expect(w.waits("act")).toBe("Waits for a majority of the voters without shop-2.");
+    expect(w.waits("act")).toBe("Waiting for enough healthy voters to keep quorum without shop-2.");
   });
 
   test("deletes no volume when the operation is cancelled", async () => {

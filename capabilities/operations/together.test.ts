@@ -101,7 +101,7 @@ test("a forced rebuild does not count a terminating pod towards quorum, even if 
   w.kube.put({ ...pod, metadata: { ...pod.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
   w.ask("act", forced);
   expect(await taken(w)).toEqual([]);
-  expect(w.waits("act")).toBe("Waits for a majority of the voters without shop-1.");
+  expect(w.waits("act")).toBe("Waiting for enough healthy voters to keep quorum without shop-1.");
 });
 
 test("an unready instance is rebuilt before the rolling restart that it blocks", async () => {
@@ -130,7 +130,7 @@ describe("while an agent is being updated", () => {
     w.change({ ...STATIC, update: { agent: "now" } });
     w.ask("act", forced);
     expect(await taken(w)).toEqual([]);
-    expect(w.waits("act")).toBe("Waits for shop-2 to run its new agent.");
+    expect(w.waits("act")).toBe("Waiting for shop-2 to run its new agent.");
   });
 
   test("the next agent is updated once the new agent is running", async () => {

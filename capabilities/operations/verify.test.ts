@@ -19,7 +19,7 @@ test("verify polls the primary until the comparison is complete", async () => {
   w.ask("same", { type: "verify" });
   found({ tablesDone: 1, rows: 17, at: "app.orders" });
   await w.run();
-  expect(w.waits("same")).toBe("Waits for shop-0 to compare app.orders, 1 of 2 tables, 17 rows.");
+  expect(w.waits("same")).toBe("Waiting for shop-0 to compare app.orders, 1 of 2 tables, 17 rows.");
   found({ tablesDone: 2, rows: 170, done: true, skipped: [SKIPPED] });
   await w.run();
   expect(w.status("same").result).toBe(

@@ -7,6 +7,7 @@ import type { VerifyFinding, VerifyReport, VerifyRequest } from "../../api/wire/
 import { addressOf, OldAgent } from "../../agentClient/agents";
 import { errorText } from "../../api/kinds/errorText";
 import { movesIn } from "../../api/kinds/outside";
+import { formatCount } from "../../lib/formatCount";
 import type { Context } from "../run/context";
 import {
   cancelled,

@@ -58,7 +58,7 @@ const renewals: RenewalRow[] = [
       instance("shop-1", { status: runs("a") }),
       instance("shop-2", { status: "silent" }),
     ],
-    step: "wait: every needed voter to serve, to renew agents",
+    step: "wait: enough healthy voters to update the agents safely",
   },
   {
     name: "accepts a brief pause when both of two voters are ready",
@@ -99,7 +99,7 @@ const renewals: RenewalRow[] = [
       instance("shop-1", { status: runs("a") }),
       instance("shop-2", { status: runs("b"), pod: { terminating: true } }),
     ],
-    step: "wait: every needed voter to serve, to renew agents",
+    step: "wait: enough healthy voters to update the agents safely",
   },
   {
     name: "waits for the previous update to finish",

@@ -37,7 +37,7 @@ export function decideRenewal(input: RenewalInput): Renewal {
   if (primary === "manual" && isOthersTurn)
     return { do: "wait", waitsFor: manualTurn(next.name), byPerson: true };
   if (members.mayPause(next)) return { do: "renew", instance: next };
-  return { do: "wait", waitsFor: "every needed voter to serve, to renew agents" };
+  return { do: "wait", waitsFor: "enough healthy voters to update the agents safely" };
 }
 
 /**

@@ -86,7 +86,7 @@ const rows: Row[] = [
       instance("shop-1", old),
       instance("shop-2", { pod: { terminating: true }, status: "silent" }),
     ],
-    step: "wait: shop-2: pod is going down",
+    step: "wait: shop-2 to become ready (pod is going down)",
   },
   {
     name: "waits for a restarted instance to become ready",
@@ -95,7 +95,7 @@ const rows: Row[] = [
       instance("shop-1", old),
       instance("shop-2", { status: { ready: false, phase: "starts mysqld" } }),
     ],
-    step: "wait: shop-2: starts mysqld",
+    step: "wait: shop-2 to become ready (starts mysqld)",
   },
   {
     name: "waits for a lagging replica",
@@ -104,7 +104,7 @@ const rows: Row[] = [
       instance("shop-1", old),
       instance("shop-2", { status: { lagMs: 12_000 } }),
     ],
-    step: "wait: shop-2: is behind the primary",
+    step: "wait: shop-2 to become ready (is behind the primary)",
   },
   {
     name: "waits for a failing sidecar in an updated pod",
@@ -113,7 +113,7 @@ const rows: Row[] = [
       instance("shop-1", old),
       instance("shop-2", { pod: { trouble: { reason: "ImagePull", message: "no such image" } } }),
     ],
-    step: "wait: shop-2: pod: no such image",
+    step: "wait: shop-2 to become ready (pod: no such image)",
   },
   {
     name: "restarts an outdated pod with a failing sidecar",
@@ -134,7 +134,7 @@ const rows: Row[] = [
       instance("shop-1", old),
       instance("shop-2"),
     ],
-    step: "wait: shop-2: has no vote yet",
+    step: "wait: shop-2 to become ready (has no vote yet)",
   },
   {
     name: "waits for a membership change",
@@ -180,7 +180,7 @@ const rows: Row[] = [
       instance("shop-1", old),
       instance("shop-2", { status: BROKEN }),
     ],
-    step: "wait: shop-2: starts mysqld",
+    step: "wait: shop-2 to become ready (starts mysqld)",
   },
   {
     name: "keeps a broken instance whose vote is needed for quorum",
@@ -189,7 +189,7 @@ const rows: Row[] = [
       instance("shop-1", { ...old, status: "silent" }),
       instance("shop-2", { ...old, status: BROKEN }),
     ],
-    step: "wait: shop-1: agent does not answer",
+    step: "wait: shop-1 to become ready (agent does not answer)",
   },
   {
     name: "replaces a single instance whose mysqld fails to start",

@@ -5,6 +5,7 @@
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { containsGtid, parseGtidSet } from "../../api/mysql/gtid";
+import { formatCount } from "../../lib/formatCount";
 import type { SiteLeader } from "../run/otherCluster";
 import { NOTE_MS } from "./handOver";
 

@@ -4,6 +4,7 @@
  */
 import { countGtid, filterGtid, formatGtidSet, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import type { MemberStatus } from "../../api/wire/memberStatus";
+import { formatCount } from "../../lib/formatCount";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import type { SiteLeader } from "../run/otherCluster";

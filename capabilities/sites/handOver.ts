@@ -5,6 +5,7 @@
  */
 import { formatGtidSet, parseGtidSet, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
 import { errorText } from "../../api/kinds/errorText";
+import { formatCount } from "../../lib/formatCount";
 import type { SiteLeader } from "../run/otherCluster";
 import { findDivergence } from "./divergence";
 

@@ -4,6 +4,7 @@ import { isByArchive, isFar, isOutsideName, movesIn } from "../../api/kinds/outs
 import { siteDelayMs } from "../../api/kinds/siteDelay";
 import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import type { SiteStatus } from "../../api/wire/site";
+import { formatCount } from "../../lib/formatCount";
 import { lagMaxMs } from "../cluster/cluster";
 import { bad, stuck, type Facts, type Finding, type Status } from "../run/status/facts";
 
