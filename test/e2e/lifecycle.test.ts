@@ -2,7 +2,4 @@
 import { wholeLifecycle } from "./lifecycle";
 import { scenario } from "./shop";
 
-scenario(
-  "becomes Ready, is deleted but for its data, is the same over them again, leaves nothing",
-  wholeLifecycle,
-);
+scenario("a deleted cluster is recreated on its retained volumes, then deleted completely", wholeLifecycle);
