@@ -1,4 +1,4 @@
-/** Exactly one instance goes, or gets more than the others; and a pool that a HorizontalPodAutoscaler sizes. */
+/** Tests `skipOrdinals`, per-instance overrides, and a pool that a HorizontalPodAutoscaler scales. */
 import { afterAll, describe, expect } from "vitest";
 import { API_VERSION } from "../../../api/kinds/names";
 import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
@@ -21,47 +21,49 @@ const memoryOf = async (instance: string): Promise<string | undefined> => {
   return pod.spec.containers[0]?.resources?.limits?.memory;
 };
 
-describe("single instances under writers", () => {
-  scenario("the primary's own is taken out and comes back; one gets more memory than the others", () =>
-    underWriters(UNHURRIED, async (writers) => {
-      const all = instancesOf(SHOP, 3);
-      const planned = Date.now();
-      const from = leadershipOf(await wholeShop()).primary;
-      await switchTo(SHOP, all.find((name) => name !== from) ?? "");
-      const { primary } = leadershipOf(await wholeShop());
-      noteGap("switchover beside the removal of one instance", writers, planned);
+describe("per-instance changes under load", () => {
+  scenario(
+    "skipOrdinals removes and restores the primary's instance, and an override resizes only one instance",
+    () =>
+      underWriters(UNHURRIED, async (writers) => {
+        const all = instancesOf(SHOP, 3);
+        const planned = Date.now();
+        const from = leadershipOf(await wholeShop()).primary;
+        await switchTo(SHOP, all.find((name) => name !== from) ?? "");
+        const { primary } = leadershipOf(await wholeShop());
+        noteGap("switchover beside the removal of one instance", writers, planned);
 
-      const out = Date.now();
-      await patchSpec(SHOP, { skipOrdinals: [all.indexOf(primary)] });
-      const without = [...all.filter((name) => name !== primary), "shop-3"];
-      await awaitMembers(SHOP, { members: without }, 2 * WHOLE_MS);
-      noteGap("the primary taken out by skipOrdinals", writers, out);
-      const back = Date.now();
-      await patchSpec(SHOP, { skipOrdinals: null });
-      await awaitMembers(SHOP, { members: all }, 2 * WHOLE_MS);
-      await wholeShop();
-      noteGap("and back", writers, back);
+        const out = Date.now();
+        await patchSpec(SHOP, { skipOrdinals: [all.indexOf(primary)] });
+        const without = [...all.filter((name) => name !== primary), "shop-3"];
+        await awaitMembers(SHOP, { members: without }, 2 * WHOLE_MS);
+        noteGap("the primary taken out by skipOrdinals", writers, out);
+        const back = Date.now();
+        await patchSpec(SHOP, { skipOrdinals: null });
+        await awaitMembers(SHOP, { members: all }, 2 * WHOLE_MS);
+        await wholeShop();
+        noteGap("and back", writers, back);
 
-      const more = Date.now();
-      const former = await memoryOf("shop-0");
-      await patchSpec(SHOP, { overrides: [{ ordinals: [2], resources: { limits: { memory: "3Gi" } } }] });
-      await waitUntil("3Gi for shop-2", async () => (await memoryOf("shop-2")) === "3Gi", WHOLE_MS);
-      await wholeShop();
-      noteGap("more memory for one instance", writers, more);
-      expect(await memoryOf("shop-0")).toBe(former);
-      await patchSpec(SHOP, { overrides: null });
-      await waitUntil("as before", async () => (await memoryOf("shop-2")) === former, WHOLE_MS);
-      await wholeShop();
-    }),
+        const more = Date.now();
+        const former = await memoryOf("shop-0");
+        await patchSpec(SHOP, { overrides: [{ ordinals: [2], resources: { limits: { memory: "3Gi" } } }] });
+        await waitUntil("3Gi for shop-2", async () => (await memoryOf("shop-2")) === "3Gi", WHOLE_MS);
+        await wholeShop();
+        noteGap("more memory for one instance", writers, more);
+        expect(await memoryOf("shop-0")).toBe(former);
+        await patchSpec(SHOP, { overrides: null });
+        await waitUntil("as before", async () => (await memoryOf("shop-2")) === former, WHOLE_MS);
+        await wholeShop();
+      }),
   );
 });
 
-describe("a pool by load", () => {
+describe("an autoscaled pool", () => {
   const PAIR: ClusterRef = { namespace: NAMESPACE, name: "news" };
   afterAll(() => deleteCluster(PAIR), 150_000);
 
   scenario(
-    "has as many instances as the HorizontalPodAutoscaler asks for",
+    "has as many instances as the HorizontalPodAutoscaler requests",
     async () => {
       const metadata = { name: "news-reports", namespace: NAMESPACE };
       await applyCluster(PAIR, { instances: 1, readReplicas: [{ name: "reports", instances: 1 }] });
@@ -83,7 +85,7 @@ describe("a pool by load", () => {
           spec: { scaleTargetRef, minReplicas: 2, maxReplicas: 3 },
         },
       ]);
-      // Below its least number an autoscaler needs no measurement.
+      // An autoscaler scales up to minReplicas without needing metrics.
       const pods = await waitFor(
         "two in the pool",
         { deadlineMs: 2 * WHOLE_MS, everyMs: 1_000 },

@@ -1,6 +1,5 @@
 /**
- * Failover needs neither the controller nor the API server nor DNS: a pod of it may be on the very node that
- * is lost.
+ * Failover must work without the controller, the API server or DNS, any of which may run on the lost node.
  */
 import { afterEach, describe, expect } from "vitest";
 import { readEndpoint, readPods } from "../../../testkit/cluster/read";
@@ -33,7 +32,7 @@ async function scaleController(replicas: number): Promise<void> {
       ? { value: undefined }
       : `replicas/available ${state}`;
   });
-  // A Deployment does not count the pods that are ending: they work on.
+  // A Deployment does not count terminating pods, although they are still running.
   if (replicas === 0)
     await waitFor("the end of its pods", { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
       const label = `app=${controllerName}`;
@@ -45,7 +44,7 @@ async function scaleController(replicas: number): Promise<void> {
 describe("with the controller stopped", () => {
   afterEach(() => scaleController(1), WHOLE_MS);
 
-  scenario("a failover works, and the status is right when the controller is back", () =>
+  scenario("failover succeeds, and the status is updated when the controller returns", () =>
     underWriters({}, async (writers) => {
       await scaleController(0);
       const strike: Fault = async ({ instance }) => {
@@ -57,18 +56,18 @@ describe("with the controller stopped", () => {
         };
         return { at, undo };
       };
-      // `incident` ends when status.primary and status.term are those of the agents.
+      // This returns once status.primary and status.term match what the agents report.
       await expectFailover("mysqld-sigkill, no controller", await incident(SHOP, writers, strike));
     }),
   );
 });
 
 describe("with the API server stopped", () => {
-  // Harmless when it runs.
+  // This has no effect if the API server is running.
   afterEach(() => thawApi());
 
   scenario(
-    "election and writes at the pods' addresses go on; the Service follows when it is back",
+    "failover and writes to pod IPs succeed, and the Service is updated when the API server returns",
     async () => {
       await wholeShop();
       const hosts = (await readPods(SHOP)).flatMap(({ ip }) => ip ?? []);
@@ -96,12 +95,12 @@ describe("with the API server stopped", () => {
   );
 });
 
-describe("with DNS gone", () => {
+describe("with DNS unavailable", () => {
   const pods = async (): Promise<string[]> =>
     (await readPods(SHOP)).map(({ name }) => `${SHOP.namespace}/${name}`);
   afterEach(async () => void (await Promise.all((await pods()).map(healPod))));
 
-  scenario("the others find the new primary all the same", () =>
+  scenario("replicas still find the new primary", () =>
     underWriters({}, async (writers) => {
       const all = await pods();
       const strike: Fault = async ({ instance }) => {

@@ -1,7 +1,7 @@
 /**
- * Clients that connect anew all the time, through each way into a cluster: `echo SETTINGS | tsx
- * doorsClient.ts`. Each connection asks where it is; one for writes writes, too. At the end of its standard
- * input it prints what it saw.
+ * Clients that keep reconnecting to each endpoint of a cluster. Each connection records which pod it reached,
+ * and inserts a row if the endpoint is for writes. The program reads its settings from the first line of
+ * stdin and prints its statistics when stdin closes.
  */
 import { once } from "node:events";
 import { createInterface } from "node:readline";
@@ -12,7 +12,7 @@ export interface Door {
   readonly name: string;
   readonly host: string;
   readonly port: number;
-  /** It must lead to the primary. */
+  /** True if the endpoint must route to the primary. */
   readonly writes: boolean;
 }
 
@@ -25,18 +25,17 @@ export interface DoorsSettings {
 }
 
 export interface Seen {
-  /** Connections that mysqld let in and answered. */
+  /** The number of connections that logged in and ran a query. */
   connections: number;
   written: number;
-  /** Pod → how often. */
+  /** Connection counts by pod. */
   readonly pods: Record<string, number>;
-  /** Of connections for writes: those that came to a member which takes none. */
+  /** The time and pod of each write that reached a read-only member. */
   readonly wrong: string[];
-  /** Code → how often. */
+  /** Error counts by code. */
   readonly errors: Record<string, number>;
 }
 
-/** The member is read-only. */
 const READ_ONLY = [
   "ER_OPTION_PREVENTS_STATEMENT",
   "ER_READ_ONLY_MODE",

@@ -1,6 +1,6 @@
 /**
- * A second fault amid what the first one leads to: on Kubernetes, once each, what test/faults draws at
- * random.
+ * Injects a second fault during recovery from the first. test/faults draws such combinations at random; here
+ * each runs once on Kubernetes.
  */
 import { describe } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
@@ -13,33 +13,33 @@ import { kubectl } from "../../../sandbox/kube";
 import { NAMESPACE, podOf, scenario, underWriters, wholeAgain, wholeShop } from "../shop";
 import { noteGap } from "../silence";
 
-/** Two elections, and a member that has to be back before anything is acknowledged. */
+/** Covers two elections and the return of a member, without which no commit is acknowledged. */
 const TWICE_MS = 60_000;
 /**
- * For an agent's answer at first: one that is busy must not hide what the others are at. Twice as long at
- * each try.
+ * The initial timeout for polling an agent, doubled on each attempt. It is short so that one busy agent does
+ * not hide the state of the others.
  */
 const LOOK_MS = 200;
 
 interface Double {
   readonly name: string;
-  /** Epoch ms of the first fault. */
+  /** Injects the first fault and returns its time (epoch ms). */
   readonly first: (start: View) => Promise<number>;
-  /** Where a member is when the second one strikes. */
+  /** Matches the member state that triggers the second fault. */
   readonly moment: (status: MemberStatus) => boolean;
-  /** Whose mysqld dies then. */
+  /** Whose mysqld the second fault kills: the matching member's or the primary's. */
   readonly then: "itself" | "the primary";
 }
 
 const killPrimary = async (start: View): Promise<number> =>
   (await killInPod(podOf(leadershipOf(start).primary), "mysqld")).at;
 
-/** A replica's data directory is gone, its agent's record is not: it copies all from a donor. */
+/** Deletes a replica's data directory but not its agent's state, which forces a clone. */
 async function emptyReplica(start: View): Promise<number> {
   const { primary } = leadershipOf(start);
   const replica = start.pods.find(({ instance }) => instance !== primary)?.name ?? "";
   const at = Date.now();
-  // Frozen: it would make new files beside the removal, or end by itself.
+  // Freeze mysqld, which would otherwise create new files or exit during the deletion.
   await freezeInPod(`${NAMESPACE}/${replica}`, "mysqld");
   await kubectl(["-n", NAMESPACE, "exec", replica, "-c", "mysql", "--", "sh", "-c", "rm -rf /data/mysql/*"]);
   await killInPod(`${NAMESPACE}/${replica}`, "mysqld");
@@ -68,8 +68,8 @@ const DOUBLES: readonly Double[] = [
 ];
 
 /**
- * Who is there; undefined = the moment came and went between two looks. The agents are asked, the API server
- * would be too late.
+ * Returns the member in the trigger state, or undefined if that state passed between two polls. It polls the
+ * agents directly because the cluster status lags too much.
  */
 function awaitMoment(
   start: View,
@@ -80,7 +80,7 @@ function awaitMoment(
   return waitFor(name, { deadlineMs: 60_000, everyMs: 5 }, async () => {
     const members = [...(await readMembers(start.pods, lookMs)).values()];
     const found = members.find(moment);
-    // Each way leads to a later term, or to data from another member.
+    // Every recovery ends in a later term or with cloned data.
     const isNew = ({ name: of, ...one }: MemberStatus): boolean =>
       one.term > term || one.serverUuid !== start.members.get(of)?.serverUuid;
     const isOver = members.length === 3 && members.every(({ ready }) => ready) && members.some(isNew);
@@ -89,7 +89,7 @@ function awaitMoment(
   });
 }
 
-/** The first fault, again where nobody saw the moment for the second one. */
+/** Injects the first fault, and repeats it if the trigger state was missed. */
 async function strikeFirst(
   double: Double,
 ): Promise<{ readonly start: View; readonly at: number; readonly there: MemberStatus }> {
@@ -102,7 +102,7 @@ async function strikeFirst(
   throw new Error(`${double.name}: not seen in any of 5 failovers`);
 }
 
-/** Who leads by the others' word, be it on the way. */
+/** Returns the member with the primary role, even if its promotion is not complete. */
 const leaderNow = (pods: readonly PodView[]): Promise<string> =>
   waitFor("a leader", { deadlineMs: 30_000, everyMs: 5 }, async () => {
     const members = [...(await readMembers(pods)).values()];
@@ -110,7 +110,7 @@ const leaderNow = (pods: readonly PodView[]): Promise<string> =>
     return leader ? { value: leader.name } : "nobody is primary";
   });
 
-describe("nothing that was acknowledged is lost, and all are back, when", () => {
+describe("all members recover without losing an acknowledged row when", () => {
   for (const double of DOUBLES)
     scenario(double.name, () =>
       underWriters({}, async (writers) => {

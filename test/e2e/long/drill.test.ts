@@ -1,4 +1,4 @@
-/** The drill of docs/disaster-recovery.md, line by line; then a site is really lost, with commits that only it has. */
+/** Runs the drill of docs/disaster-recovery.md, then loses a site that has unreplicated commits. */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -38,7 +38,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all(["east", "west", "apps"].map((name) => deleteNamespace(name))), 300_000);
 
 scenario(
-  "the drill",
+  "the documented disaster recovery drill switches sites and fails back",
   async () => {
     const [east, west] = await Promise.all(
       [EAST, WEST].map(({ namespace }) => readSecret(namespace, "shop-app")),
@@ -60,7 +60,7 @@ scenario(
 );
 
 scenario(
-  "a lost site undoes the rows that only it has, and names them",
+  "a returning site discards and reports its unreplicated rows",
   async () => {
     await awaitFollowing(WEST);
     await lose(EAST, WEST, () => query(EAST, "INSERT INTO notes VALUES (3)"));
@@ -74,7 +74,7 @@ scenario(
 );
 
 scenario(
-  "one that has changed a table takes a copy, keeps its data of before, and takes the writes back",
+  "a returning site with unreplicated DDL is cloned again, keeps its old data and can be promoted",
   async () => {
     await lose(WEST, EAST, () => query(WEST, "ALTER TABLE notes ADD COLUMN more INT DEFAULT 7"));
     await query(EAST, "INSERT INTO notes VALUES (5)");

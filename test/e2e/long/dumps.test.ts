@@ -1,4 +1,4 @@
-/** A cluster begins with SQL of a ConfigMap, is dumped to a volume, and another one begins with the dump. */
+/** Initialises a cluster with SQL from a ConfigMap, dumps it to a volume and restores it to a new cluster. */
 import { afterAll, expect } from "vitest";
 import { applyManifests } from "../../../sandbox/kube";
 import { appAccess, connectTo } from "../../../testkit/clients/access";
@@ -35,7 +35,7 @@ afterAll(async () => {
 }, 300_000);
 
 scenario(
-  "a mistake in its SQL is told and mended; then it is dumped, and a new cluster has all of it",
+  "an error in the init SQL is reported and can be fixed, and a dump restores data and accounts",
   async () => {
     await ensureNamespace(NAMESPACE);
     await makeClaim("orders-dumps");
@@ -62,7 +62,7 @@ scenario(
       bootstrap: { restore: { backup: DUMP } },
     });
     await awaitMembers(COPY, { members: ["orders-copy-0", "orders-copy-1"] }, RESTORE_MS);
-    // The account of the former application came along, with its password and its rights.
+    // The source's application account was restored with its password and privileges.
     const [former, { ca }] = [await appAccess(ORDERS), await appAccess(COPY)];
     const { name } = await leaderOf(COPY);
     const pod = (await readPods(COPY)).find(({ instance }) => instance === name);

@@ -1,6 +1,6 @@
 /**
- * Data in the pods (`spec.storage.emptyDir`) under eight writers: whatever ends a pod takes its copy with it,
- * and the others give it back before the next one goes.
+ * Tests `spec.storage.emptyDir` under load. An instance loses its data with its pod, and must be cloned again
+ * before the next pod is replaced.
  */
 import { afterAll, beforeAll, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
@@ -16,7 +16,7 @@ import { noteGap } from "../silence";
 
 const BRIEF: ClusterRef = { namespace: NAMESPACE, name: "brief" };
 const ALL = instancesOf(BRIEF, 3);
-/** Three copies of the data, one after the other. */
+/** Covers three consecutive clones. */
 const ROLLING_MS = 480_000;
 
 const whole = () => awaitHealthy(BRIEF, { deadlineMs: WHOLE_MS });
@@ -28,10 +28,10 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => deleteCluster(BRIEF), 150_000);
 
-/** Ids of the members that vote: an instance with another copy is another member. */
+/** Returns the voters' IDs. An instance that loses its volume rejoins with a new ID. */
 const memberIds = async (): Promise<readonly string[]> => (await leaderOf(BRIEF)).configuration?.voters ?? [];
 
-/** Until these instances have other copies than before, and a vote each. */
+/** Waits until these instances are voters again under new member IDs. */
 async function awaitCopies(before: readonly string[], instances: readonly string[]): Promise<void> {
   await waitFor(
     `other copies of ${instances.join(", ")}`,
@@ -47,7 +47,7 @@ async function awaitCopies(before: readonly string[], instances: readonly string
 }
 
 scenario(
-  "a pod deleted, a rolling restart and a lost node: each copy is made again, and no row is lost",
+  "emptyDir instances are rebuilt without data loss after pod deletion, rolling restart and node loss",
   () =>
     writingTo(
       { ref: BRIEF, copies: 3, settled: whole },
@@ -97,7 +97,7 @@ scenario(
 );
 
 scenario(
-  "all pods at once: no empty cluster takes their place, and the status says what to do",
+  "losing all emptyDir pods reports DataLost with a remedy instead of starting an empty cluster",
   async () => {
     await whole();
     const pods = ALL.map((name) => names.pod(name));

@@ -1,7 +1,4 @@
-/**
- * An encrypted cluster as a user has it: a Secret, a cluster, a new pod, new master keys; nothing readable on
- * a volume.
- */
+/** Tests encryption at rest across a pod restart and a master key rotation. */
 import { expect } from "vitest";
 import { applyManifests, kubectl } from "../../../sandbox/kube";
 import { API_VERSION } from "../../../api/kinds/names";
@@ -16,7 +13,6 @@ const VAULT: ClusterRef = { namespace: NAMESPACE, name: "vault" };
 const TEXT = "known-text-0123456789";
 const LONG_MS = 2 * WHOLE_MS;
 
-/** Files of the data volumes with the text in them. */
 async function readable(): Promise<string> {
   const pods = await readPods(VAULT);
   const search = ["sh", "-c", `grep -rl ${TEXT} /data || true`];
@@ -27,7 +23,7 @@ async function readable(): Promise<string> {
 }
 
 scenario(
-  "keeps its rows through a new pod and new master keys, and shows none of them on a volume",
+  "an encrypted cluster survives a pod restart and key rotation, with no plaintext on its volumes",
   async () => {
     await ensureNamespace(NAMESPACE);
     const secret = {

@@ -1,6 +1,6 @@
 /**
- * Clusters that know of each other only what two Kubernetes would: an id, an address and a Secret; or an id
- * and a store.
+ * Simulates separate Kubernetes clusters. A replica cluster knows only its source's ID, plus either an
+ * address and a Secret, or a backup store.
  */
 import { load } from "js-yaml";
 import { afterAll, beforeAll, expect } from "vitest";
@@ -18,7 +18,7 @@ const STORES = [{ name: "shared", pvc: { claimName: "far-store" } }];
 
 const idOf = async (ref: ClusterRef) => (await readCluster(ref))?.status?.clusterId;
 
-/** The Secret of this one, as the page says. @returns what another's spec says of it */
+/** Creates the cluster's link Secret as documented, and returns the `replicaOf` value that refers to it. */
 async function linkTo(ref: ClusterRef) {
   const secret = load(await done(ref, "link")) as { metadata: { name: string } };
   await applyManifests([{ ...secret, metadata: { ...secret.metadata, namespace: NAMESPACE } }]);
@@ -48,7 +48,7 @@ afterAll(async () => {
 }, 300_000);
 
 scenario(
-  "the writes go there and back, by one act on one side each",
+  "promote on one side alone switches to a remote site, and back again",
   async () => {
     expect((await typed(THERE, "promote", "--forced")).said).toContain("nothing need be lost");
     await writingToBoth(
@@ -62,14 +62,14 @@ scenario(
       },
     );
     expect(await siteOf(HERE)).toMatchObject({ state: "Writing" });
-    // Twice, and not once more for a wish that was granted already.
+    // There were exactly two switchovers: a request that was already granted is not repeated.
     expect((await leaderOf(HERE)).site?.epoch).toBe(2);
   },
   THERE,
 );
 
 scenario(
-  "a third follows by the store alone, and says how far it is",
+  "a replica cluster replicates from the archive alone and reports its lag",
   async () => {
     await backUp("far-first", { cluster: HERE.name });
     await query(HERE, "INSERT INTO notes VALUES (1)");
@@ -91,7 +91,7 @@ scenario(
 );
 
 scenario(
-  "a lost site finds out by itself, undoes what only it has, and follows",
+  "a returning remote site detects the forced promotion, discards unreplicated rows and becomes a replica",
   async () => {
     await lose(HERE, THERE, () => query(HERE, "INSERT INTO notes VALUES (3)"));
     await done(VAULT, "promote", "--forced", "--accept-data-loss");

@@ -1,7 +1,7 @@
 /**
- * What test/faults does to bare members, once more on Kubernetes: by kubelet, Service and CNI, with clients
- * that know nothing but the Service. What agent.test.ts, outage.test.ts and machine.test.ts do is not in
- * here.
+ * Repeats the faults of test/faults on Kubernetes, with a real kubelet, Service and CNI, and clients that
+ * only use the Service. Agent crashes, full outages, slow disks and clock jumps have their own files in this
+ * folder.
  */
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { awaitHealthy, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
@@ -44,19 +44,19 @@ const STRUCK: readonly (readonly [what: string, fault: Fault, maxMs?: number])[]
   ["its link comes and goes", flapping],
 ];
 
-describe("the primary is replaced, comes back by itself, and no acknowledged row is missing, when", () => {
+describe("the primary is replaced and rejoins automatically, without data loss, when", () => {
   scenario("its mysqld is killed", () =>
     underWriters({}, async (writers) => {
       await expectFailover("mysqld-sigkill", await incident(SHOP, writers, FAULTS["mysqld-sigkill"]));
     }),
   );
 
-  scenario("its pod is deleted: it hands over before it stops", () =>
+  scenario("its pod is deleted, which triggers a switchover first", () =>
     underWriters({}, async (writers) => {
       const one = await incident(SHOP, writers, FAULTS["pod-deleted"]);
       await expectFailover("pod-deleted", one);
       expect(one.after.primary).not.toBe(one.before.primary);
-      // Nothing was left unacknowledged: the gate was closed first.
+      // Writes were blocked first, so there were no unacknowledged transactions to discard.
       expect(one.comeback.how).toBe("kept");
     }),
   );
@@ -71,7 +71,7 @@ describe("the primary is replaced, comes back by itself, and no acknowledged row
       }),
     );
 
-  scenario("its mysqld dies, and that of the next as soon as it serves", () =>
+  scenario("its mysqld dies and the next primary's mysqld dies immediately after promotion", () =>
     underWriters({}, async (writers) => {
       const start = await wholeShop();
       const { at } = await killInPod(podOf(leadershipOf(start).primary), "mysqld");
@@ -84,7 +84,7 @@ describe("the primary is replaced, comes back by itself, and no acknowledged row
   );
 });
 
-scenario("a supervisor that freezes costs no row, whoever leads then", () =>
+scenario("freezing the primary's supervisor loses no row, with or without a failover", () =>
   underWriters({}, async (writers) => {
     const start = await wholeShop();
     const pod = start.pods.find(({ instance }) => instance === leadershipOf(start).primary);
@@ -112,7 +112,7 @@ describe("the primary's disk is full", () => {
   };
 
   scenario(
-    "another takes over, the status says whose it is, and with room again it comes back",
+    "the cluster fails over and reports the full volume, and the member rejoins once space is freed",
     () =>
       writingTo({ ref: TIGHT, copies: 3 }, async (writers) => {
         const start = await awaitHealthy(TIGHT, { deadlineMs: WHOLE_MS });

@@ -1,6 +1,6 @@
 /**
- * `topology: group`: made, written to through failures and planned changes, all nodes off, on in any order;
- * with several writers. `TOPOLOGY=group` runs the stories of backups, accounts and certificates on groups.
+ * Tests `topology: group` under load: failures, planned changes, a full outage and multi-primary mode.
+ * `TOPOLOGY=group` also runs the backup, account and certificate tests with Group Replication.
  */
 import { afterAll, expect } from "vitest";
 import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
@@ -18,14 +18,14 @@ import { NAMESPACE, OUTAGE_MAX_MS, scenario, UNHURRIED, WHOLE_MS, writingTo } fr
 const TRIO: ClusterRef = { namespace: NAMESPACE, name: "trio" };
 const whole = () => awaitHealthy(TRIO, { deadlineMs: WHOLE_MS });
 
-/** A member is back when it has every row: on two cores it applies hardly faster than eight clients write. */
+/** Uses a light load, because on two cores a rejoining member barely catches up with eight busy clients. */
 const underWriters = (run: (writers: Writers) => Promise<void>): Promise<void> =>
   writingTo({ ref: TRIO, copies: 3, settled: whole }, run, UNHURRIED);
 
 afterAll(() => deleteCluster(TRIO));
 
 scenario(
-  "three members elect, hand over and come back; no acknowledged row is missing",
+  "a group survives a failover, a switchover and a full outage without data loss",
   async () => {
     await applyCluster(TRIO, { topology: "group", deletion: { volumes: "delete" } });
     const first = leadershipOf(await whole());
@@ -58,7 +58,7 @@ const awaitCommits = (wanted: string): Promise<unknown> =>
     return commits === wanted ? { value: commits } : commits;
   });
 
-/** What each member answers to five rows at once: "ok", or MySQL's number of the error. */
+/** Inserts five rows on all members concurrently. Returns "ok" or the MySQL error number for each. */
 async function insertAtEach(): Promise<unknown[]> {
   const access = await appAccess(TRIO);
   const answers = (await readPods(TRIO)).map(async ({ ip = "" }) => {
@@ -74,7 +74,7 @@ async function insertAtEach(): Promise<unknown[]> {
 }
 
 scenario(
-  "every member takes writes, the leader dies, and one takes them again: a line in the spec each time",
+  "a group switches to multi-primary mode, survives a failover and returns to a single primary",
   async () => {
     await query(TRIO, "CREATE TABLE numbered (id INT AUTO_INCREMENT PRIMARY KEY)");
     await underWriters(async (writers) => {
@@ -102,7 +102,7 @@ scenario(
 );
 
 scenario(
-  "a rolling restart, one member more and one fewer, under writers",
+  "a group completes a rolling restart, a scale-out and a scale-in under load",
   async () => {
     const before = (await readPods(TRIO)).map(({ uid }) => uid);
     const changes = async (writers: Writers): Promise<void> => {

@@ -1,6 +1,6 @@
 /**
- * Volumes under eight writers: enlarged by the spec, enlarged by themselves when every one of them is full,
- * and exchanged for others of another StorageClass. On disks that grow online, as those of clouds do.
+ * Tests manual expansion, automatic expansion of full volumes, and a change of StorageClass under load. The
+ * disks expand online, as cloud disks do.
  */
 import { afterAll, beforeAll, expect } from "vitest";
 import { DISKS, startDisks } from "../../../sandbox/disks";
@@ -17,9 +17,9 @@ import { noteGap } from "../silence";
 
 const GROWS: ClusterRef = { namespace: NAMESPACE, name: "grows" };
 const whole = () => awaitHealthy(GROWS, { deadlineMs: WHOLE_MS });
-/** Three copies of the data, one after the other. */
+/** Covers three consecutive clones. */
 const EXCHANGE_MS = 600_000;
-/** Nobody can write from the last byte until the first volumes have grown. */
+/** Writes stop from the time the disks fill up until the first volumes have expanded. */
 const FULL_MAX_MS = 60_000;
 
 beforeAll(async () => {
@@ -30,7 +30,7 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => deleteCluster(GROWS), 150_000);
 
-/** Until each volume has at least so much, in MiB, and none waits. */
+/** Waits until every volume has the minimum size and no expansion is pending. */
 async function awaitVolumes(leastMib: number, deadlineMs: number): Promise<void> {
   await waitFor(`volumes of ${leastMib} MiB`, { deadlineMs, everyMs: 500 }, async () => {
     const { volumes = [] } = (await readCluster(GROWS))?.status ?? {};
@@ -43,7 +43,7 @@ async function awaitVolumes(leastMib: number, deadlineMs: number): Promise<void>
 const mebibytes = (size: string): number => Number.parseFloat(size) * (size.endsWith("Gi") ? 1_024 : 1);
 
 scenario(
-  "a larger size: all volumes grow, no pod restarts and nobody leads anew",
+  "increasing storage.size expands all volumes without a restart or failover",
   () =>
     writingTo({ ref: GROWS, copies: 3, settled: whole }, async (writers) => {
       const before = await snapshot(GROWS);
@@ -58,7 +58,7 @@ scenario(
 );
 
 scenario(
-  "every volume is full, the object is paused: they grow, and writes go on without anybody's help",
+  "full volumes expand automatically and writes resume, even while the cluster is paused",
   () =>
     writingTo({ ref: GROWS, copies: 3, settled: whole }, async (writers) => {
       const { primary } = leadershipOf(await whole());
@@ -82,7 +82,7 @@ scenario(
 );
 
 scenario(
-  "another StorageClass: each instance gets another volume, the primary last",
+  "changing the StorageClass replaces every instance's volume",
   () =>
     writingTo({ ref: GROWS, copies: 3, settled: whole }, async (writers) => {
       await whole();

@@ -1,7 +1,6 @@
 /**
- * spec.proxy.type haproxy as its user has it: turned on and off while clients write, a failover and a
- * switchover through it, and lines that HAProxy refuses. HAProxy is Debian's, where the official image has
- * it.
+ * Tests `spec.proxy.type: haproxy` under load: enabling, disabling, failover, switchover and invalid
+ * configuration. The image holds Debian's HAProxy at the paths of the official image.
  */
 import { afterAll, beforeAll, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
@@ -21,7 +20,6 @@ import { NAMESPACE, podOf, scenario, SHOP, underWriters, wholeShop } from "../sh
 beforeAll(loadHaproxy, 600_000);
 afterAll(() => patchSpec(SHOP, { proxy: null }).catch(() => undefined), 120_000);
 
-/** The longest silence since then. */
 function noted(row: string, writers: Writers, from: number): void {
   const ms = longestSilence(writers.entries(), { from, to: Date.now() })?.ms ?? NaN;
   recordGap(row, ms);
@@ -31,7 +29,7 @@ function noted(row: string, writers: Writers, from: number): void {
 const conditionOf = async (type: string) =>
   (await readCluster(SHOP))?.status?.conditions?.find((one) => one.type === type);
 
-/** To be compared with the same through the proxy. */
+/** Switches over, records the write gap and returns the new primary. */
 async function handOver(row: string, writers: Writers): Promise<string> {
   const { primary } = leadershipOf(await wholeShop());
   const to = primary === "shop-1" ? "shop-2" : "shop-1";
@@ -50,14 +48,14 @@ async function kill(row: string, instance: string, writers: Writers): Promise<vo
   await wholeShop();
 }
 
-scenario("without a proxy: a planned switchover and a failover", () =>
+scenario("measures a switchover and a failover without a proxy, as a baseline", () =>
   underWriters({}, async (writers) => {
     const to = await handOver("planned switchover", writers);
     await kill("SIGKILL of mysqld", to, writers);
   }),
 );
 
-scenario("turned on under writers: no pod of MySQL's restarts, and nobody is cut", () =>
+scenario("enabling HAProxy under load restarts no MySQL pod, and writes continue", () =>
   underWriters({}, async (writers) => {
     const before = (await readPods(SHOP)).map(({ uid }) => uid).sort();
     const at = Date.now();
@@ -70,32 +68,35 @@ scenario("turned on under writers: no pod of MySQL's restarts, and nobody is cut
   }),
 );
 
-scenario("a planned switchover and a failover through the proxy", async () => {
+scenario("writes through HAProxy resume after a switchover and a failover", async () => {
   await underWriters(await through(), async (writers) => {
     const to = await handOver("planned switchover, through HAProxy", writers);
     await kill("SIGKILL of mysqld, through HAProxy", to, writers);
   });
 });
 
-scenario("lines that HAProxy refuses end nothing, and the status names them", async () => {
-  await underWriters(await through(), async () => {
-    await patchSpec(SHOP, { proxy: { config: "timeout client 1h\ntimeout cliend 1h\n" } });
-    await waitFor("the refusal", { deadlineMs: 180_000, everyMs: 1_000 }, async () => {
-      const found = await conditionOf("ConfigApplied");
-      return found?.message?.includes("line 2 of spec.proxy.config") === true
-        ? { value: undefined }
-        : JSON.stringify(found);
+scenario(
+  "invalid HAProxy configuration is reported with its line, and the proxies keep serving",
+  async () => {
+    await underWriters(await through(), async () => {
+      await patchSpec(SHOP, { proxy: { config: "timeout client 1h\ntimeout cliend 1h\n" } });
+      await waitFor("the refusal", { deadlineMs: 180_000, everyMs: 1_000 }, async () => {
+        const found = await conditionOf("ConfigApplied");
+        return found?.message?.includes("line 2 of spec.proxy.config") === true
+          ? { value: undefined }
+          : JSON.stringify(found);
+      });
+      expect((await readCluster(SHOP))?.status?.proxy).toEqual({ instances: 2, ready: 2 });
+      await patchSpec(SHOP, { proxy: { config: "timeout client 1h\n" } });
+      await waitFor("the mended lines", { deadlineMs: 240_000, everyMs: 1_000 }, async () => {
+        const found = await conditionOf("ConfigApplied");
+        return found?.status === "True" ? { value: undefined } : JSON.stringify(found);
+      });
     });
-    expect((await readCluster(SHOP))?.status?.proxy).toEqual({ instances: 2, ready: 2 });
-    await patchSpec(SHOP, { proxy: { config: "timeout client 1h\n" } });
-    await waitFor("the mended lines", { deadlineMs: 240_000, everyMs: 1_000 }, async () => {
-      const found = await conditionOf("ConfigApplied");
-      return found?.status === "True" ? { value: undefined } : JSON.stringify(found);
-    });
-  });
-});
+  },
+);
 
-scenario("turned off under writers: applications are led to the primary before the proxies go", async () => {
+scenario("disabling HAProxy routes applications to the primary before the proxies are deleted", async () => {
   await underWriters(await through(), async (writers) => {
     const at = Date.now();
     await patchSpec(SHOP, { proxy: { type: "none" } });

@@ -1,6 +1,4 @@
-/**
- * One copy of the data, as clients of the Service see it: no stale read, no lost write, whoever is primary.
- */
+/** Checks that clients of the primary Service see no stale read and no lost write across failovers. */
 import { expect } from "vitest";
 import { incident, type Fault } from "../../../testkit/faults/incident";
 import { sleep } from "../../../testkit/waits";
@@ -9,12 +7,12 @@ import { cut, signalled } from "./podFaults";
 import { Recorders } from "./recorders";
 import { SHOP, scenario, underWriters } from "../shop";
 
-/** So that each primary is read from and written to. */
+/** The pause between faults, which lets each primary serve some reads and writes. */
 const BETWEEN_MS = 2_000;
 
 const FAULTS: readonly Fault[] = [signalled("mysqld", "SIGKILL"), cut("both"), cut("in")];
 
-scenario("registers and lists read and written while primaries die and are cut off are linearizable", () =>
+scenario("reads and writes stay linearizable while primaries are killed and partitioned", () =>
   underWriters({ writers: 2 }, async (writers) => {
     const checker = await buildChecker();
     const recorders = await Recorders.start(SHOP, Math.floor(Date.now() / 1000) % 1_000_000);

@@ -1,6 +1,6 @@
 /**
- * `kubectl porpoise` on a real cluster, each verb typed once: from an empty namespace over a day's work to
- * the loss of the majority.
+ * Runs each `kubectl porpoise` command on a real cluster, from creation through daily tasks to quorum
+ * recovery.
  */
 import { afterAll, beforeAll, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
@@ -16,7 +16,7 @@ const DESK: ClusterRef = { namespace: NAMESPACE, name: "desk" };
 const ACT_MS = 400_000;
 let type: Type;
 
-/** @returns what it prints. @throws with its error unless it is done */
+/** Returns the command's stdout, or throws if the command fails. */
 async function done(...line: readonly string[]): Promise<string> {
   const end = line.indexOf("--");
   const [own, rest] = end < 0 ? [line, []] : [line.slice(0, end), line.slice(end)];
@@ -48,7 +48,7 @@ afterAll(async () => {
 }, 300_000);
 
 scenario(
-  "a cluster, an account, another primary, new pods and volumes",
+  "the plugin creates a cluster, manages users, switches over, restarts and rebuilds",
   async () => {
     expect(await done("create", "desk", "--storage=2Gi", "--timeout=5m")).toContain("desk takes writes");
     await sql("CREATE TABLE notes (id INT PRIMARY KEY); INSERT INTO notes VALUES (1), (2)");
@@ -61,7 +61,7 @@ scenario(
     expect(await done("users", "rotate", "clerk")).not.toBe("");
     expect(await done("users")).toContain("readWrite on app.*");
     const dump = ["--", "mysqldump", "app", "notes"];
-    // The nodes have it, and it has this one of the tools.
+    // The cluster's image is already on the nodes and includes mysqldump.
     const image = (await readCluster(DESK))?.status?.image ?? "";
     const inToolbox = await done("toolbox", "desk", `--image=${image}`, "--account=clerk", ...dump);
     expect(inToolbox).toContain("INSERT INTO `notes` VALUES (1),(2)");
@@ -78,7 +78,7 @@ scenario(
 );
 
 scenario(
-  "a backup, one database as it was, and back again",
+  "the plugin takes a backup, restores one database and reverts the restore",
   async () => {
     await patchSpec(DESK, { backup: { stores: [{ name: "disk", pvc: { claimName: "desk-backups" } }] } });
     expect(await done("backup", "desk")).toContain("desk-");
@@ -92,7 +92,7 @@ scenario(
 );
 
 scenario(
-  "stopped, started, and after the loss of two volumes recovered",
+  "the plugin stops and starts a cluster, and recovers it after two volumes are lost",
   async () => {
     await done("stop", "desk");
     await done("start", "desk");

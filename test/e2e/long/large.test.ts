@@ -1,6 +1,6 @@
 /**
- * A large restore, and then more instances: a new cluster of one begins with a backup, and two others copy it
- * whole. `LARGE_GIB=5` makes the data so large; the sandbox's disk needs six times as much.
+ * Restores a large backup to one instance, then scales out so that two more clone it. `LARGE_GIB` sets the
+ * data size (default: 1). The sandbox needs six times that much disk space.
  */
 import type { RowDataPacket } from "mysql2/promise";
 import { afterAll, expect } from "vitest";
@@ -24,7 +24,7 @@ const HOUR_MS = 3_600_000;
 
 const MIB = 2 ** 20;
 const ROW_BYTES = 256 * 1_024;
-/** One transaction. */
+/** The number of rows per transaction. */
 const BATCH_ROWS = (64 * MIB) / ROW_BYTES;
 const ROWS = (GIB * 1_024 * MIB) / ROW_BYTES;
 
@@ -53,7 +53,7 @@ afterAll(async () => {
 }, 900_000);
 
 scenario(
-  `${GIB} GiB restored, then 1 → 3 instances: every member has every row`,
+  `every member has every row after restoring ${GIB} GiB and scaling from 1 to 3 instances`,
   async () => {
     const size = { size: `${Math.ceil(3 * GIB + 2)}Gi` };
     const own = { instances: 1, storage: size, deletion: { volumes: "delete" } } as const;

@@ -1,6 +1,6 @@
 /**
  * Each kind of pod listens on exactly the ports that docs/security.md lists, and every port that speaks MySQL
- * enforces `tls.required` and `tls.minVersion`. ProxySQL takes part where `PROXYSQL` names its program.
+ * enforces `tls.required` and `tls.minVersion`. ProxySQL is included if `PROXYSQL` is the path of its binary.
  */
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -63,7 +63,7 @@ afterAll(async () => {
   await deleteCluster(SOURCE);
 }, 300_000);
 
-/** The pod's name in the first column of the table. */
+/** Returns the kind of pod, as named in the first column of the documented table. */
 function kindOf({ metadata, spec }: Pod): string {
   const { labels = {}, namespace, ownerReferences = [] } = metadata;
   if (namespace === CONTROLLER.namespace)
@@ -132,7 +132,7 @@ async function checkListeners(kind: string): Promise<void> {
   }
 }
 
-test("the Jobs that copy a cluster and that make and verify a backup listen on no port", async () => {
+test("clone, backup and verification Jobs listen on no port", async () => {
   const sockets = new Set<string>();
   const components = new Set<string>();
   const finished = Promise.all([

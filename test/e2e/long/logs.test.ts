@@ -1,6 +1,6 @@
 /**
- * What people read when something is slow, on a cluster that writers use: MySQL's logs as JSON, the dearest
- * statements on the command line, and the console, which asks real agents through the API server.
+ * Tests the tools for diagnosing slow queries under load: MySQL's logs as JSON, `kubectl porpoise top`, and
+ * the console, which queries real agents through the API server.
  */
 import { execFile, type ChildProcess } from "node:child_process";
 import { afterAll, expect } from "vitest";
@@ -19,7 +19,7 @@ const primary = async (): Promise<string> => (await readCluster(SHOP))?.status?.
 let console: ChildProcess | undefined;
 afterAll(() => void console?.kill());
 
-/** Lines of the primary's pod that are one of MySQL's logs. */
+/** Returns the MySQL log entries in the primary's pod log. */
 async function printed(): Promise<LogLine[]> {
   const text = await kubectl([
     "-n",
@@ -35,7 +35,7 @@ async function printed(): Promise<LogLine[]> {
     .flatMap((line) => (line.startsWith('{"log":') ? [JSON.parse(line) as LogLine] : []));
 }
 
-scenario("slow statements and an audit, without a restart and without values", async () => {
+scenario("the slow query and audit logs are enabled without a restart and omit literal values", async () => {
   await wholeShop();
   const uids = async () => (await readPods(SHOP)).map(({ uid }) => uid).sort();
   const before = await uids();
@@ -52,7 +52,7 @@ scenario("slow statements and an audit, without a restart and without values", a
     });
     const lines = await printed();
     expect(JSON.stringify(lines)).not.toContain("geheim");
-    // The agent logs in as root now and then; nobody else does.
+    // Only the agent logs in as root, and its sessions must not be logged.
     expect(lines.filter(({ user }) => user === "root")).toEqual([]);
     const { out, err } = await type("top", "shop", "-n", NAMESPACE);
     expect(err).toBe("");
@@ -66,7 +66,7 @@ interface Page {
   ask<T>(path: string): Promise<T>;
 }
 
-/** As a browser enters: by the printed address, which leaves a cookie. */
+/** Logs in as a browser does: the printed URL sets a session cookie. */
 async function openConsole(): Promise<Page> {
   const { kubectl: program, kubeconfig } = admin();
   const PATH = `${await buildPlugin()}:${process.env["PATH"]}`;
@@ -89,7 +89,7 @@ async function openConsole(): Promise<Page> {
   };
 }
 
-scenario("the console asks the agents by way of the API server", async () => {
+scenario("the console queries the agents through the API server", async () => {
   await wholeShop();
   const page = await openConsole();
   const query = `namespace=${NAMESPACE}&name=shop`;

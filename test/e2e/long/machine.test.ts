@@ -1,6 +1,6 @@
 /**
- * What a machine can do to the members on it, once more on Kubernetes: a slow disk, one that hangs, a clock
- * that jumps. The library of test/faults/shim.c does it, loaded by all processes of the pods.
+ * Injects slow disks, hung disks and clock jumps on Kubernetes, by preloading test/faults/shim.c into every
+ * process of the pods.
  */
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -43,7 +43,7 @@ beforeAll(async () => {
     const data = await insidePod(pod, "/data");
     copyFileSync(library, join(data, LIBRARY));
     shims.set(instance, new Shim(library, join(data, CONTROL)));
-    // The container starts anew, and finds the library.
+    // Restart the container so that it loads the library.
     const { pids } = await killInPod(pod, "supervisor");
     await waitFor("the end of what ran in it", { deadlineMs: 60_000 }, () =>
       pids.some((pid) => existsSync(`/proc/${pid}`)) ? "it is there" : { value: undefined },
@@ -61,7 +61,7 @@ afterAll(async () => {
 }, 150_000);
 
 scenario(
-  "the disk of the primary is slow for a while: no row is lost, whoever leads then",
+  "a slow disk on the primary loses no row, with or without a failover",
   () =>
     writingTo({ ref: SHAKY, copies: 3 }, async (writers) => {
       const shim = shimOf(leadershipOf(await whole()).primary);
@@ -77,7 +77,7 @@ scenario(
 );
 
 scenario(
-  "the disk of the primary hangs: another takes over",
+  "a hung disk on the primary causes a failover",
   () =>
     writingTo({ ref: SHAKY, copies: 3 }, async (writers) => {
       const at = Date.now();
@@ -92,7 +92,7 @@ scenario(
 );
 
 scenario(
-  "the clock of the primary jumps by an hour, and by a day back: nothing happens",
+  "moving the primary's clock an hour forward and a day back causes no failover",
   () =>
     writingTo({ ref: SHAKY, copies: 3 }, async (writers) => {
       const start = await whole();

@@ -1,4 +1,4 @@
-/** A table is emptied by mistake: a new cluster begins with the moment before, which no backup has. */
+/** Tests point-in-time recovery to a time after the last backup and before an accidental DELETE and DROP. */
 import { afterAll, beforeAll, expect } from "vitest";
 import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/cluster/create";
 import { awaitHealthy, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
@@ -12,7 +12,7 @@ const backup = {
   stores: [{ name: "disk", pvc: { claimName: CLAIM, path: "mysql" } }],
   archive: { interval: "5s" },
 };
-/** Copies and failovers have stories of their own. */
+/** One instance is enough, because other tests cover clones and failovers. */
 const ALONE = { instances: 1, deletion: { volumes: "delete" } };
 const WRITTEN = 500;
 
@@ -40,7 +40,7 @@ async function now(): Promise<string> {
 }
 
 scenario(
-  "the moment before the mistake is back, in a cluster of its own",
+  "point-in-time recovery restores the data from before a mistake into a new cluster",
   async () => {
     await query(DIARY, "CREATE TABLE pages (id INT PRIMARY KEY, text VARCHAR(40))");
     await write(0);
@@ -52,7 +52,7 @@ scenario(
     const after = Date.parse(await now());
 
     const { clusterId = "" } = (await readCluster(DIARY))?.status ?? {};
-    // It is told in whole seconds.
+    // The status reports the recovery window in whole seconds.
     await awaitArchive(DIARY, after - 1_000);
     await applyCluster(AGAIN, {
       ...ALONE,
