@@ -31,18 +31,18 @@ describe("per-instance changes under load", () => {
         const from = leadershipOf(await wholeShop()).primary;
         await switchTo(SHOP, all.find((name) => name !== from) ?? "");
         const { primary } = leadershipOf(await wholeShop());
-        noteGap("switchover beside the removal of one instance", writers, planned);
+        noteGap("baseline switchover for skipOrdinals", writers, planned);
 
         const out = Date.now();
         await patchSpec(SHOP, { skipOrdinals: [all.indexOf(primary)] });
         const without = [...all.filter((name) => name !== primary), "shop-3"];
         await awaitMembers(SHOP, { members: without }, 2 * WHOLE_MS);
-        noteGap("the primary taken out by skipOrdinals", writers, out);
+        noteGap("primary removed by skipOrdinals", writers, out);
         const back = Date.now();
         await patchSpec(SHOP, { skipOrdinals: null });
         await awaitMembers(SHOP, { members: all }, 2 * WHOLE_MS);
         await wholeShop();
-        noteGap("and back", writers, back);
+        noteGap("skipped instance restored", writers, back);
 
         const more = Date.now();
         const former = await memoryOf("shop-0");
@@ -52,7 +52,11 @@ describe("per-instance changes under load", () => {
         noteGap("more memory for one instance", writers, more);
         expect(await memoryOf("shop-0")).toBe(former);
         await patchSpec(SHOP, { overrides: null });
-        await waitUntil("as before", async () => (await memoryOf("shop-2")) === former, WHOLE_MS);
+        await waitUntil(
+          "the original memory limit on shop-2",
+          async () => (await memoryOf("shop-2")) === former,
+          WHOLE_MS,
+        );
         await wholeShop();
       }),
   );
@@ -68,7 +72,7 @@ describe("an autoscaled pool", () => {
       const metadata = { name: "news-reports", namespace: NAMESPACE };
       await applyCluster(PAIR, { instances: 1, readReplicas: [{ name: "reports", instances: 1 }] });
       await waitUntil(
-        "the first",
+        "the cluster to become Ready",
         async () => (await readCluster(PAIR))?.status?.phase === "Ready",
         WHOLE_MS,
       );
@@ -87,7 +91,7 @@ describe("an autoscaled pool", () => {
       ]);
       // An autoscaler scales up to minReplicas without needing metrics.
       const pods = await waitFor(
-        "two in the pool",
+        "two instances in the pool",
         { deadlineMs: 2 * WHOLE_MS, everyMs: 1_000 },
         async () => {
           const { spec, status } = (await readCluster(PAIR)) ?? {};

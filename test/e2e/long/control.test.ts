@@ -16,25 +16,29 @@ const [, , , controllerName] = CONTROLLER;
 
 async function scaleController(replicas: number): Promise<void> {
   await kubectl(["-n", "pepr-system", "scale", "deployment", controllerName, `--replicas=${replicas}`]);
-  await waitFor(`${replicas} pods of the controller`, { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
-    const path = "{.status.replicas}/{.status.availableReplicas}";
-    const state = await kubectl([
-      "-n",
-      "pepr-system",
-      "get",
-      "deployment",
-      controllerName,
-      "-o",
-      `jsonpath=${path}`,
-    ]);
-    const wanted = replicas === 0 ? "/" : `${replicas}/${replicas}`;
-    return state === wanted || (replicas === 0 && state === "0/")
-      ? { value: undefined }
-      : `replicas/available ${state}`;
-  });
+  await waitFor(
+    `the controller to scale to ${replicas}`,
+    { deadlineMs: WHOLE_MS, everyMs: 250 },
+    async () => {
+      const path = "{.status.replicas}/{.status.availableReplicas}";
+      const state = await kubectl([
+        "-n",
+        "pepr-system",
+        "get",
+        "deployment",
+        controllerName,
+        "-o",
+        `jsonpath=${path}`,
+      ]);
+      const wanted = replicas === 0 ? "/" : `${replicas}/${replicas}`;
+      return state === wanted || (replicas === 0 && state === "0/")
+        ? { value: undefined }
+        : `replicas/available ${state}`;
+    },
+  );
   // A Deployment does not count terminating pods, although they are still running.
   if (replicas === 0)
-    await waitFor("the end of its pods", { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
+    await waitFor("the controller's pods to terminate", { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
       const label = `app=${controllerName}`;
       const left = await kubectl(["-n", "pepr-system", "get", "pods", "-l", label, "-o", "name"]);
       return left === "" ? { value: undefined } : left;
@@ -51,7 +55,7 @@ describe("with the controller stopped", () => {
         const { at } = await killInPod(podOf(instance), "mysqld");
         const undo = async (): Promise<void> => {
           const { cluster } = await lookAt();
-          expect(cluster?.status?.primary, "nobody writes the status now").toBe(instance);
+          expect(cluster?.status?.primary, "the status is not updated without the controller").toBe(instance);
           await scaleController(1);
         };
         return { at, undo };

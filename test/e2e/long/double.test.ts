@@ -48,19 +48,19 @@ async function emptyReplica(start: View): Promise<number> {
 
 const DOUBLES: readonly Double[] = [
   {
-    name: "the successor's mysqld dies while it stands or is promoted",
+    name: "the candidate's mysqld dies during its election or promotion",
     first: killPrimary,
     moment: ({ phase }) => /stands for election|^elected in term/.test(phase),
     then: "itself",
   },
   {
-    name: "the new primary's mysqld dies while the former one is cut back",
+    name: "the new primary's mysqld dies while the old primary is rewound",
     first: killPrimary,
     moment: ({ mysqld }) => mysqld === "rewinding",
     then: "the primary",
   },
   {
-    name: "the primary's mysqld dies while a replica copies its data",
+    name: "the primary's mysqld dies during a clone",
     first: emptyReplica,
     moment: ({ mysqld }) => mysqld === "cloning",
     then: "the primary",
@@ -99,7 +99,7 @@ async function strikeFirst(
     const there = await awaitMoment(start, double, LOOK_MS * 2 ** tries);
     if (there) return { start, at, there };
   }
-  throw new Error(`${double.name}: not seen in any of 5 failovers`);
+  throw new Error(`${double.name}: the trigger state was not observed in 5 attempts`);
 }
 
 /** Returns the member with the primary role, even if its promotion is not complete. */
@@ -107,7 +107,7 @@ const leaderNow = (pods: readonly PodView[]): Promise<string> =>
   waitFor("a leader", { deadlineMs: 30_000, everyMs: 5 }, async () => {
     const members = [...(await readMembers(pods)).values()];
     const leader = members.find(({ role }) => role === "primary");
-    return leader ? { value: leader.name } : "nobody is primary";
+    return leader ? { value: leader.name } : "there is no primary";
   });
 
 describe("all members recover without losing an acknowledged row when", () => {

@@ -44,10 +44,14 @@ scenario(
     const init = { database: "orders", owner: "web", sqlFrom: [{ configMap: "orders-schema" }] };
     const stores = [{ name: "disk", pvc: { claimName: "orders-dumps" } }];
     await applyCluster(ORDERS, { ...own, backup: { stores }, bootstrap: { init } });
-    const told = await waitFor("MySQL's words", { deadlineMs: RESTORE_MS, everyMs: 1_000 }, async () => {
-      const message = await stalled();
-      return message.includes("ERROR") ? { value: message } : message;
-    });
+    const told = await waitFor(
+      "MySQL's error in the Stalled condition",
+      { deadlineMs: RESTORE_MS, everyMs: 1_000 },
+      async () => {
+        const message = await stalled();
+        return message.includes("ERROR") ? { value: message } : message;
+      },
+    );
     expect(told).toMatch(/ConfigMap orders-schema, schema\.sql, line 3: ERROR 1064/);
     await applyManifests([schema(SCHEMA)]);
     await awaitMembers(ORDERS, { members: ["orders-0", "orders-1"] }, RESTORE_MS);

@@ -34,13 +34,13 @@ const memberIds = async (): Promise<readonly string[]> => (await leaderOf(BRIEF)
 /** Waits until these instances are voters again under new member IDs. */
 async function awaitCopies(before: readonly string[], instances: readonly string[]): Promise<void> {
   await waitFor(
-    `other copies of ${instances.join(", ")}`,
+    `the rebuild of ${instances.join(", ")}`,
     { deadlineMs: ROLLING_MS, everyMs: 1_000 },
     async () => {
       const now = await memberIds().catch(() => []);
       const fresh = now.filter((id) => !before.includes(id)).map((id) => id.replace(/\..*$/, ""));
       const isDone = now.length === ALL.length && instances.every((name) => fresh.includes(name));
-      return isDone ? { value: undefined } : `${now.length} vote; fresh: ${fresh.join(", ")}`;
+      return isDone ? { value: undefined } : `voters: ${now.length}; rebuilt: ${fresh.join(", ")}`;
     },
   );
   await awaitMembers(BRIEF, { members: ALL }, ROLLING_MS);
@@ -58,7 +58,7 @@ scenario(
         const planned = Date.now();
         await switchTo(BRIEF, replicaOf(primary));
         await whole();
-        noteGap("planned switchover, data in the pods", writers, planned);
+        noteGap("planned switchover with emptyDir", writers, planned);
 
         const leader = leadershipOf(await whole()).primary;
         const first = await memberIds();
@@ -71,7 +71,7 @@ scenario(
         const changed = Date.now();
         await patchSpec(BRIEF, { config: { innodb_page_cleaners: 2 } });
         await awaitCopies(second, ALL);
-        noteGap("rolling restart, each with another copy", writers, changed);
+        noteGap("rolling restart with emptyDir", writers, changed);
 
         const view = await readView(BRIEF);
         const lost = replicaOf(leadershipOf(view).primary);
@@ -109,7 +109,7 @@ scenario(
         stalled?.reason === "DataLost" && stalled.message.includes("delete brief and make it again");
       return isTold ? { value: undefined } : `${phase}: ${stalled?.reason} ${stalled?.message}`;
     });
-    await expect(leaderOf(BRIEF)).rejects.toThrow("nobody is primary");
+    await expect(leaderOf(BRIEF)).rejects.toThrow("has no primary");
   },
   BRIEF,
 );

@@ -57,8 +57,8 @@ scenario(
         [THERE, 1],
       ],
       async (writers) => {
-        await changeWriter("to another Kubernetes", { from: HERE, to: THERE, writers });
-        await changeWriter("back from another Kubernetes", { from: THERE, to: HERE, writers });
+        await changeWriter("switchover to a remote site", { from: HERE, to: THERE, writers });
+        await changeWriter("failback from a remote site", { from: THERE, to: HERE, writers });
       },
     );
     expect(await siteOf(HERE)).toMatchObject({ state: "Writing" });

@@ -32,16 +32,16 @@ import {
 import { cut, flapping, frozen, signalled } from "./podFaults";
 
 const STRUCK: readonly (readonly [what: string, fault: Fault, maxMs?: number])[] = [
-  ["its mysqld is told to end by a stranger", signalled("mysqld", "SIGTERM")],
-  ["its agent is told to end by a stranger", signalled("agent", "SIGTERM")],
+  ["its mysqld receives an external SIGTERM", signalled("mysqld", "SIGTERM")],
+  ["its agent receives an external SIGTERM", signalled("agent", "SIGTERM")],
   ["its supervisor is killed, and the container with it", signalled("supervisor", "SIGKILL")],
-  ["agent and mysqld freeze, and wake later", frozen("agent", "mysqld")],
+  ["its agent and mysqld freeze and later resume", frozen("agent", "mysqld")],
   ["its mysqld alone freezes", frozen("mysqld"), HANG_MAX_MS],
   ["its agent alone freezes", frozen("agent")],
-  ["the others are cut off from it, its clients are not", cut("both")],
-  ["it hears nobody", cut("in")],
-  ["nobody hears it", cut("out")],
-  ["its link comes and goes", flapping],
+  ["it is partitioned from its peers but not from its clients", cut("both")],
+  ["traffic from its peers is dropped", cut("in")],
+  ["traffic to its peers is dropped", cut("out")],
+  ["its network link flaps", flapping],
 ];
 
 describe("the primary is replaced and rejoins automatically, without data loss, when", () => {

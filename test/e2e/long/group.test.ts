@@ -110,7 +110,7 @@ scenario(
       await patchSpec(TRIO, { config: { innodb_read_io_threads: 2 } });
       await waitFor("new pods", { deadlineMs: 3 * WHOLE_MS, everyMs: 1_000 }, async () => {
         const old = (await readPods(TRIO)).filter(({ uid }) => before.includes(uid));
-        return old.length === 0 ? { value: undefined } : `${old.length} are the old ones`;
+        return old.length === 0 ? { value: undefined } : `old pods remaining: ${old.length}`;
       });
       await whole();
       noteGap("rolling restart of a group", writers, asked);

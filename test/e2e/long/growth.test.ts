@@ -65,7 +65,7 @@ scenario(
       const switched = Date.now();
       await switchTo(GROWS, primary === "grows-0" ? "grows-1" : "grows-0");
       await writers.awaitOk(Date.now(), 30_000);
-      noteGap("planned switchover beside full volumes", writers, switched);
+      noteGap("baseline switchover for full volumes", writers, switched);
       await patchSpec(GROWS, { paused: true });
       const at = Date.now();
       try {

@@ -80,7 +80,7 @@ scenario(
   async () => {
     await underWriters(await through(), async () => {
       await patchSpec(SHOP, { proxy: { config: "timeout client 1h\ntimeout cliend 1h\n" } });
-      await waitFor("the refusal", { deadlineMs: 180_000, everyMs: 1_000 }, async () => {
+      await waitFor("the configuration error", { deadlineMs: 180_000, everyMs: 1_000 }, async () => {
         const found = await conditionOf("ConfigApplied");
         return found?.message?.includes("line 2 of spec.proxy.config") === true
           ? { value: undefined }
@@ -88,10 +88,14 @@ scenario(
       });
       expect((await readCluster(SHOP))?.status?.proxy).toEqual({ instances: 2, ready: 2 });
       await patchSpec(SHOP, { proxy: { config: "timeout client 1h\n" } });
-      await waitFor("the mended lines", { deadlineMs: 240_000, everyMs: 1_000 }, async () => {
-        const found = await conditionOf("ConfigApplied");
-        return found?.status === "True" ? { value: undefined } : JSON.stringify(found);
-      });
+      await waitFor(
+        "the corrected configuration to be applied",
+        { deadlineMs: 240_000, everyMs: 1_000 },
+        async () => {
+          const found = await conditionOf("ConfigApplied");
+          return found?.status === "True" ? { value: undefined } : JSON.stringify(found);
+        },
+      );
     });
   },
 );
@@ -102,7 +106,7 @@ scenario("disabling HAProxy routes applications to the primary before the proxie
     await patchSpec(SHOP, { proxy: { type: "none" } });
     await awaitFront(names.primaryService(SHOP.name));
     expect((await readCluster(SHOP))?.status?.phase).toBe("Ready");
-    await waitFor("the proxies are gone", { deadlineMs: 300_000, everyMs: 2_000 }, async () => {
+    await waitFor("the proxies to be deleted", { deadlineMs: 300_000, everyMs: 2_000 }, async () => {
       const { items } = await kubectlJson<{ items: { metadata: { name: string } }[] }>([
         ...["-n", NAMESPACE, "get", "deployments,services,poddisruptionbudgets"],
       ]);

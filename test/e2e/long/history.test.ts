@@ -24,7 +24,9 @@ scenario("reads and writes stay linearizable while primaries are killed and part
     } finally {
       const history = await recorders.stop();
       const judged = await checkHistory(checker, history);
-      console.log(`${judged.operations} operations, ${judged.unknown} of unknown end: ${judged.result}`);
+      console.log(
+        `${judged.operations} operations, ${judged.unknown} with unknown outcome: ${judged.result}`,
+      );
       expect(judged).toMatchObject({ result: "ok", illegal: null });
       expect(judged.operations).toBeGreaterThan(500);
     }

@@ -23,7 +23,7 @@ async function done(...line: readonly string[]): Promise<string> {
   const startedAt = Date.now();
   const { out, err, code } = await type(...own, "-n", NAMESPACE, ...rest);
   console.log(`${line.join(" ")}: ${((Date.now() - startedAt) / 1_000).toFixed(1)} s\n${err}${out}`);
-  if (code !== 0) throw new Error(`kubectl porpoise ${line.join(" ")} ended with ${code}: ${err}`);
+  if (code !== 0) throw new Error(`kubectl porpoise ${line.join(" ")} exited with code ${code}: ${err}`);
   return out;
 }
 

@@ -75,7 +75,7 @@ async function openConsole(): Promise<Page> {
   console = child;
   const address = await new Promise<string>((told, failed) => {
     child.stdout?.once("data", (text: string) => told(text.trim()));
-    child.once("exit", () => failed(new Error("the console ended")));
+    child.once("exit", () => failed(new Error("the console exited")));
   });
   const entered = await fetch(address, { redirect: "manual" });
   const [cookie = ""] = (entered.headers.get("set-cookie") ?? "").split(";");

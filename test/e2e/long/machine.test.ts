@@ -29,7 +29,7 @@ const shims = new Map<string, Shim>();
 const whole = (): Promise<View> => awaitHealthy(SHAKY, { deadlineMs: WHOLE_MS });
 const shimOf = (instance: string): Shim => {
   const shim = shims.get(instance);
-  if (shim === undefined) throw new Error(`no shim of ${instance}`);
+  if (shim === undefined) throw new Error(`${instance} has no shim`);
   return shim;
 };
 
@@ -45,8 +45,8 @@ beforeAll(async () => {
     shims.set(instance, new Shim(library, join(data, CONTROL)));
     // Restart the container so that it loads the library.
     const { pids } = await killInPod(pod, "supervisor");
-    await waitFor("the end of what ran in it", { deadlineMs: 60_000 }, () =>
-      pids.some((pid) => existsSync(`/proc/${pid}`)) ? "it is there" : { value: undefined },
+    await waitFor("the old processes to exit", { deadlineMs: 60_000 }, () =>
+      pids.some((pid) => existsSync(`/proc/${pid}`)) ? "a process is still running" : { value: undefined },
     );
     await whole();
     const mysqld = (await podProcesses(pod)).find((process) => isProcess(process, "mysqld"));
