@@ -1,6 +1,6 @@
 /**
- * spec.monitoring as somebody has it who runs Prometheus without the operator, by the configuration of
- * examples/monitoring/prometheus.yaml: found by annotations, woken by what is wrong, and by nothing else.
+ * Tests `spec.monitoring` with a plain Prometheus configured from examples/monitoring/prometheus.yaml.
+ * Targets are discovered by annotation, and alerts fire only for real problems.
  */
 import { writeFileSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
@@ -29,13 +29,15 @@ import { NAMESPACE, podOf, scenario, SHOP, underWriters, wholeShop } from "../sh
 
 const EXAMPLE = join(CHECKOUT, "examples/monitoring/prometheus.yaml");
 const SECONDS = 5;
-/** What needs backups, an archive or days. */
+/** Matches panels that stay empty without backups, an archive or days of data. */
 const NOT_HERE = /backup|restor|archive|First moment|Last moment/i;
 
 let started: Started;
 let prometheus: Prometheus;
 
-/** The example's, with the way to the sandbox's API server, where one in the cluster needs none. */
+/**
+ * Returns the example's scrape configs with a kubeconfig added, because Prometheus runs outside the sandbox.
+ */
 async function scrapes(): Promise<readonly object[]> {
   const { scrape_configs: all } = load(await readFile(EXAMPLE, "utf8")) as {
     readonly scrape_configs: readonly { readonly kubernetes_sd_configs: readonly object[] }[];
@@ -62,7 +64,7 @@ afterAll(async () => {
 
 const count = async (query: string): Promise<number> => (await prometheus.ask(query)).length;
 
-/** Seconds since then until it is so. */
+/** Waits for the condition, then records and returns the milliseconds elapsed since `sinceMs`. */
 async function until(what: string, sinceMs: number, holds: () => Promise<boolean>): Promise<number> {
   await waitFor(what, { deadlineMs: 600_000, everyMs: 1_000 }, async () =>
     (await holds()) ? { value: undefined } : "not yet",
@@ -74,7 +76,7 @@ async function until(what: string, sinceMs: number, holds: () => Promise<boolean
 
 const fires = async (name: string): Promise<boolean> => (await prometheus.firing()).includes(name);
 
-scenario("turned on under writers: no pod of MySQL's restarts, and every member is seen", () =>
+scenario("enabling monitoring under load restarts no MySQL pod, and every member is scraped", () =>
   underWriters({}, async () => {
     const before = (await readPods(SHOP)).map(({ uid }) => uid).sort();
     const sinceMs = Date.now();
@@ -89,7 +91,7 @@ scenario("turned on under writers: no pod of MySQL's restarts, and every member 
   }),
 );
 
-scenario("after a planned switchover and a failover no panel is empty, and nobody is woken", () =>
+scenario("after a switchover and a failover, no dashboard panel is empty and no alert fires", () =>
   underWriters({}, async (writers) => {
     const { primary } = leadershipOf(await wholeShop());
     const to = primary === "shop-1" ? "shop-2" : "shop-1";
@@ -119,7 +121,7 @@ scenario("after a planned switchover and a failover no panel is empty, and nobod
       return left.length === 0 ? { value: undefined } : left.join("\n");
     });
     expect(await prometheus.firing()).toEqual([]);
-    // PICTURES=folder: those of the manual, of two more minutes.
+    // PICTURES=<folder> collects two more minutes of data and renders the manual's dashboard images.
     const { PICTURES: folder } = process.env;
     if (folder === undefined || folder === "") return;
     await sleep(120_000);
@@ -133,7 +135,7 @@ scenario("after a planned switchover and a failover no panel is empty, and nobod
 );
 
 scenario(
-  "an exporter that finds no node: the status says so, the cluster is Ready, the former one tells on",
+  "an unschedulable exporter is reported while the cluster stays Ready and the old exporter keeps serving",
   async () => {
     await wholeShop();
     const pending = async (): Promise<string> =>
@@ -153,13 +155,13 @@ scenario(
   },
 );
 
-scenario("two members are gone: somebody is woken, and the alert goes when they are back", async () => {
+scenario("PorpoiseNobodyWrites fires while two members are down and resolves when they return", async () => {
   await wholeShop();
   const { primary } = leadershipOf(await readView(SHOP));
   const others = ["shop-0", "shop-1", "shop-2"].filter((name) => name !== primary);
   const downMs = Date.now();
   const sets = others.map((name) => `statefulset/${name}`);
-  // The controller would bring them back at once.
+  // Pause the cluster, or the controller would scale them back up immediately.
   await patchSpec(SHOP, { paused: true });
   await kubectl(["-n", NAMESPACE, "scale", ...sets, "--replicas=0"]);
   await until("nobody writes: PorpoiseNobodyWrites fires", downMs, () => fires("PorpoiseNobodyWrites"));

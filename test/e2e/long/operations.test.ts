@@ -1,4 +1,4 @@
-/** Options on trial, an instance that is switched off for a while, and a comparison of all data. */
+/** Tests the reconfigure, fence, unfence and verify operations. */
 import { describe, expect } from "vitest";
 import { readCluster } from "../../../testkit/cluster/read";
 import { leadershipOf } from "../../../testkit/faults/incident";
@@ -22,8 +22,8 @@ async function carryOut(name: string, spec: object): Promise<string> {
 const config = async () => (await readCluster(SHOP))?.spec.config ?? {};
 const setting = (options: object) => ({ type: "reconfigure", reconfigure: { config: options } });
 
-describe("operations under eight writers: no acknowledged row is lost", () => {
-  scenario("reconfigure, fence, unfence and verify, beside a switchover", () =>
+describe("MySQLOperations under load", () => {
+  scenario("reconfigure, fence, unfence and verify lose no acknowledged row", () =>
     underWriters({ writers: 8 }, async (writers) => {
       const first = leadershipOf(await wholeShop()).primary;
       const planned = Date.now();

@@ -1,11 +1,11 @@
-/** The whole cluster stops at once, and starts by itself. */
+/** Stops all members simultaneously and checks that the cluster restarts automatically. */
 import { describe, expect } from "vitest";
 import { readPods } from "../../../testkit/cluster/read";
 import { isProcess, podProcesses } from "../../../sandbox/faults";
 import { kubectl } from "../../../sandbox/kube";
 import { NAMESPACE, podOf, SHOP, scenario, underWriters, WHOLE_MS, wholeAgain, wholeShop } from "../shop";
 
-describe("the whole cluster stops at once and starts again with every acknowledged row", () => {
+describe("a cluster restarts with every acknowledged row after", () => {
   scenario("all its pods are deleted", () =>
     underWriters({}, async (writers) => {
       const before = await wholeShop();
@@ -31,7 +31,7 @@ describe("the whole cluster stops at once and starts again with every acknowledg
       const running = await Promise.all(before.pods.map(({ instance }) => podProcesses(podOf(instance))));
       const victims = running.flat().filter((one) => isProcess(one, "agent") || isProcess(one, "mysqld"));
       expect(victims.length).toBe(6);
-      // All found first: a supervisor ends the mysqld of a dead agent by itself.
+      // Find all processes before killing any, because a supervisor stops mysqld when its agent dies.
       for (const { pid } of victims) process.kill(pid, "SIGKILL");
       await wholeAgain(before, { sameTerm: false });
       await writers.awaitOk(Date.now(), WHOLE_MS);

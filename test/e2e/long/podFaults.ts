@@ -6,15 +6,15 @@ import { prepareFault } from "../../../testkit/faults/inject";
 import { sleep } from "../../../testkit/waits";
 import { cutPod, healPod, killInPod, type Cut, type ProcessKind } from "../../../sandbox/faults";
 
-/** Of what comes back; longer than any election. */
+/** How long a partition lasts before it heals. This is longer than any election. */
 const AWAY_MS = 2_000;
 
-/** A signal to one process of the primary's pod. */
+/** Sends a signal to one process in the primary's pod. */
 export const signalled =
   (process: ProcessKind, signal: NodeJS.Signals): Fault =>
   async ({ name }, { namespace }) => ({ at: (await killInPod(`${namespace}/${name}`, process, signal)).at });
 
-/** Stopped, and woken later. */
+/** Freezes the processes until the fault is undone. */
 export const frozen =
   (...processes: readonly ProcessKind[]): Fault =>
   async ({ name: pod, node = "" }, { namespace }) => {
@@ -22,7 +22,7 @@ export const frozen =
     return inject();
   };
 
-/** Cuts a pod off from the other pods of its cluster alone: its clients stay attached. */
+/** Partitions a pod from the other members. Its clients stay connected. */
 async function cutFromPeers(
   { name, ip }: Parameters<Fault>[0],
   ref: ClusterRef,
@@ -40,7 +40,7 @@ export const cut =
   (pod, ref) =>
     cutFromPeers(pod, ref, direction);
 
-/** Gone for longer than the lease and back for less than an election, five times. */
+/** Partitions the pod five times, for longer than the lease, with breaks shorter than an election. */
 export const flapping: Fault = async (pod, ref) => {
   const name = `${ref.namespace}/${pod.name}`;
   const { at } = await cutFromPeers(pod, ref, "both");

@@ -1,4 +1,4 @@
-/** spec.proxy.type proxysql as its user has it, where somebody has its program: `PROXYSQL=path`. */
+/** Tests `spec.proxy.type: proxysql`. Runs only if `PROXYSQL` is the path of a ProxySQL binary. */
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
 import { leadershipOf } from "../../../testkit/faults/incident";
@@ -12,7 +12,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
   beforeAll(() => loadProxysql(PROXYSQL ?? ""), 600_000);
   afterAll(() => patchSpec(SHOP, { proxy: null }).catch(() => undefined), 120_000);
 
-  scenario("turned on under writers: it knows the application's account before it is led to", () =>
+  scenario("can be enabled under load, and has the application account before it receives traffic", () =>
     underWriters({}, async (writers) => {
       await patchSpec(SHOP, { proxy: { type: "proxysql" } });
       await awaitFront(PROXY);
@@ -21,7 +21,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
     }),
   );
 
-  scenario("a planned switchover through it, and turned off again", async () => {
+  scenario("follows a switchover and can be disabled under load", async () => {
     await underWriters(await through(), async (writers) => {
       const { primary } = leadershipOf(await wholeShop());
       const to = primary === "shop-1" ? "shop-2" : "shop-1";

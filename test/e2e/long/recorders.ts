@@ -1,7 +1,7 @@
 /**
- * The clients of test/faults whose histories are checked, in the control plane's network as an application's
- * pod would be. As a program: an Order by standard input, whose end stops them; then the history, one JSON
- * line for each operation.
+ * Runs the history-recording clients of test/faults in the control plane's network namespace, where Services
+ * are reachable. As a program, it reads its settings from stdin, stops when stdin closes, and prints one JSON
+ * line per operation.
  */
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
@@ -17,18 +17,18 @@ import type { Connect } from "../../faults/endpoint";
 import type { Operation } from "../../faults/history";
 
 interface Order extends Access {
-  /** The address of the primary's Service: they know no other. */
+  /** The address of the primary Service, which is the only one that the clients use. */
   readonly host: string;
-  /** Their keys are no other run's. */
+  /** Makes the keys unique to this run. */
   readonly incident: number;
   readonly seed: number;
 }
 
-/** As a hasty application: a vanished node answers no packet. */
+/** The timeout is short because a lost node never responds. */
 const CONNECT_MS = 500;
-/** For a primary to be there: they may begin and end amid a failover. */
+/** How long to wait for a primary, because the clients may start or stop during a failover. */
 const PRIMARY_MS = 60_000;
-/** The first line: the clients are under way. */
+/** The first line of output, printed once the clients are running. */
 const READY = "ready";
 
 async function main(): Promise<void> {
@@ -51,7 +51,7 @@ async function main(): Promise<void> {
   for (const operation of history) console.log(JSON.stringify(operation));
 }
 
-/** What standard input says, and its end. */
+/** Returns promises for the settings and for the end of stdin. */
 function order(): readonly [Promise<Order>, Promise<void>] {
   const { stdin } = process;
   const first = new Promise<Order>((done) =>
@@ -60,7 +60,7 @@ function order(): readonly [Promise<Order>, Promise<void>] {
   return [first, new Promise((done) => stdin.once("end", done))];
 }
 
-/** The program as a test holds it. */
+/** Runs this file as a child process. */
 export class Recorders {
   private output = "";
   private errors = "";
@@ -87,7 +87,7 @@ export class Recorders {
     return started;
   }
 
-  /** Ends them. @throws when they met what no client should. */
+  /** Stops the clients and returns their history. Throws if they hit an unexpected error. */
   async stop(): Promise<Operation[]> {
     this.child.stdin?.end();
     if ((await this.exit) !== 0) throw new Error(`the recording clients: ${this.errors.slice(0, 500)}`);

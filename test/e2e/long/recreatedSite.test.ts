@@ -1,4 +1,7 @@
-/** docs/disaster-recovery.md, "Forced promotion after losing a site", for a site whose MySQLCluster was deleted but whose volumes remain. */
+/**
+ * Tests docs/disaster-recovery.md, "Forced promotion after losing a site", for a site whose MySQLCluster was
+ * deleted but whose volumes remain.
+ */
 import { afterAll, expect } from "vitest";
 import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
 import { awaitHealthy, type ClusterRef } from "../../../testkit/cluster/read";

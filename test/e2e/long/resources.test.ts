@@ -1,4 +1,4 @@
-/** More and less memory for instances that run: no pod restarts, and nobody waits longer than at a switchover. */
+/** Resizes the memory of running instances without restarts, and compares the write gap with a switchover. */
 import { expect } from "vitest";
 import { leadershipOf } from "../../../testkit/faults/incident";
 import { kube } from "../../../testkit/cluster/read";
@@ -16,7 +16,7 @@ const readPod = async (instance: string): Promise<Pod | undefined> => {
 const containerOf = (pod: Pod | undefined) =>
   pod?.status?.containerStatuses?.find(({ name }) => name === "mysql");
 
-/** What tells a restart: of the pod, or of its container. */
+/** Returns values that change when a pod or its container restarts. */
 const livesOf = (names: readonly string[]): Promise<readonly string[]> =>
   Promise.all(
     names.map(async (name) => {
@@ -25,7 +25,7 @@ const livesOf = (names: readonly string[]): Promise<readonly string[]> =>
     }),
   );
 
-scenario("memory grows and shrinks in place under writers", () =>
+scenario("memory is increased and decreased in place under load", () =>
   underWriters({}, async (writers) => {
     const names = instancesOf(SHOP, 3);
     const before = await livesOf(names);

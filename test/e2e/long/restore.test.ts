@@ -1,6 +1,4 @@
-/**
- * A restore in place as a user makes it: a wrong DELETE, the backup, a look at the data, and the way back.
- */
+/** Tests in-place restores after an accidental DELETE, and then reverts or accepts them. */
 import { afterAll, beforeAll, expect } from "vitest";
 import type { RowDataPacket } from "mysql2/promise";
 import type { MySQLRestore, MySQLRestoreSpec } from "../../../api/kinds/mysqlrestore";
@@ -23,7 +21,6 @@ const refOf = (name: string) => ({
   ...{ name, namespace: NAMESPACE },
 });
 
-/** Rows of the table on every member. */
 async function countAll(): Promise<number[]> {
   const access = await appAccess(TILL);
   const counts = (await readPods(TILL)).map(async ({ ip = "" }) => {
@@ -35,7 +32,7 @@ async function countAll(): Promise<number[]> {
   return Promise.all(counts);
 }
 
-/** The replicas apply what the primary has committed. */
+/** Waits until the replicas have caught up and every member has this many rows. */
 const allHave = (rows: number): Promise<unknown> =>
   waitFor(`${rows} rows on every member`, { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
     const counts = await countAll();
@@ -44,7 +41,7 @@ const allHave = (rows: number): Promise<unknown> =>
       : counts.join(", ");
   });
 
-/** @throws as soon as it has failed */
+/** Waits for the restore to reach a phase. Throws if it fails. */
 const reaches = (name: string, wanted: string): Promise<MySQLRestore> =>
   waitFor(`${name} to be ${wanted}`, { deadlineMs: RESTORE_MS, everyMs: 1_000 }, async () => {
     const restore = await kube().get<MySQLRestore & KubeObject>(refOf(name));
@@ -73,7 +70,7 @@ beforeAll(async () => {
   await makeClaim("till-backups");
   await applyCluster(TILL, { backup: { stores: [{ name: "disk", pvc: { claimName: "till-backups" } }] } });
   await awaitHealthy(TILL, { deadlineMs: WHOLE_MS });
-  // The primary makes the application's account when it is open.
+  // The primary creates the application account only after it becomes writable.
   await waitFor("the application's table", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, () =>
     query(TILL, "CREATE TABLE IF NOT EXISTS sales (id INT PRIMARY KEY)").then(
       () => ({ value: true }),
@@ -92,7 +89,7 @@ afterAll(async () => {
 }, 300_000);
 
 scenario(
-  "one database is back on every member while the cluster goes on; reverted, it is as it was before",
+  "a single database is restored online on every member, and the restore can be reverted",
   async () => {
     await query(TILL, `DELETE FROM sales WHERE id >= ${ROWS / 2}`);
     const { clusterId } = (await readCluster(TILL))?.status ?? {};
@@ -108,7 +105,7 @@ scenario(
 );
 
 scenario(
-  "the deleted rows are back on every member; reverted, all is as it was before",
+  "an in-place restore brings back deleted rows on every member and can be reverted",
   async () => {
     await query(TILL, "INSERT INTO sales VALUES (-1), (-2)");
     await query(TILL, `DELETE FROM sales WHERE id >= ${ROWS / 2}`);
@@ -126,7 +123,7 @@ scenario(
 );
 
 scenario(
-  "accepted, the data from before are gone, and the next restore finds room",
+  "accepting an in-place restore keeps the restored data and later writes",
   async () => {
     await restore("second");
     await query(TILL, "INSERT INTO sales VALUES (-3)");

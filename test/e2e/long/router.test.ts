@@ -1,6 +1,6 @@
 /**
- * spec.proxy.type router as its user has it: MySQL Router's port 3308, in pods whose other ports are
- * HAProxy's. Both are Debian's, where the official images have them.
+ * Tests `spec.proxy.type: router`: MySQL Router serves port 3308 and HAProxy the other ports. The images hold
+ * Debian's binaries at the paths of the official images.
  */
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, expect } from "vitest";
@@ -37,8 +37,8 @@ function readProxies(): Promise<Pods> {
 }
 
 /**
- * At port 3308 of a proxy, encrypted, with the certificate checked by the cluster's own CA. By the pod's
- * address: the tests' own process has no way to Services.
+ * Connects to port 3308 with TLS, verified against the cluster's CA. It uses a pod IP because the test
+ * process cannot reach Services.
  */
 async function atSplit(): Promise<Connection> {
   const { user, password, database, ca } = await appAccess(SHOP);
@@ -49,7 +49,7 @@ async function atSplit(): Promise<Connection> {
   return createConnection({ ...login, connectTimeout: 15_000, ssl: { ca } });
 }
 
-/** "shop-1": by its server's own word. */
+/** Returns the name of the instance that serves the query, such as "shop-1". */
 async function whoIs(connection: Connection, begin = ""): Promise<string> {
   if (begin !== "") await connection.query(begin);
   const [[row]] = await connection.query<RowDataPacket[]>("SELECT @@report_host AS host");
@@ -57,7 +57,7 @@ async function whoIs(connection: Connection, begin = ""): Promise<string> {
   return String(row?.["host"]).split(".")[0]?.replace(/-0$/, "") ?? "";
 }
 
-scenario("turned on under writers: port 3308 reads from a replica, and writes to the primary", () =>
+scenario("Router sends reads to a replica and transactions to the primary", () =>
   underWriters({}, async (writers) => {
     await patchSpec(SHOP, { proxy: { type: "router" } });
     await awaitFront(PROXY);
@@ -71,7 +71,7 @@ scenario("turned on under writers: port 3308 reads from a replica, and writes to
   }),
 );
 
-scenario("a planned switchover and a failover: port 3308 follows, as the others do", async () => {
+scenario("Router follows the primary through a switchover and a failover", async () => {
   await underWriters(await through(), async (writers) => {
     const { primary } = leadershipOf(await wholeShop());
     const to = primary === "shop-1" ? "shop-2" : "shop-1";
@@ -89,7 +89,7 @@ scenario("a planned switchover and a failover: port 3308 follows, as the others 
   });
 });
 
-scenario("lines that Router refuses end nothing, and the status names them", async () => {
+scenario("invalid Router configuration is reported, and the proxies keep serving", async () => {
   await patchSpec(SHOP, { proxy: { config: "client_connect_timeot=5" } });
   await waitFor("the refusal", { deadlineMs: 180_000, everyMs: 1_000 }, async () => {
     const { conditions = [], proxy } = (await readCluster(SHOP))?.status ?? {};
@@ -101,7 +101,7 @@ scenario("lines that Router refuses end nothing, and the status names them", asy
   });
 });
 
-scenario("turned into another kind under writers: they connect again, and write on", async () => {
+scenario("clients reconnect and keep writing when Router is replaced with HAProxy", async () => {
   await underWriters(await through(), async (writers) => {
     await patchSpec(SHOP, { proxy: { type: "haproxy", config: null } });
     await waitFor("the last Router is gone", { deadlineMs: 300_000, everyMs: 2_000 }, async () => {

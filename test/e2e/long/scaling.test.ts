@@ -1,4 +1,4 @@
-/** Voters come and go under load, by `kubectl scale`, also when it is taken back at once. */
+/** Adds and removes voters with `kubectl scale` under load, including an immediately reverted scale-in. */
 import { afterAll, describe, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
 import { awaitHealthy, kube, readEvents, type ClusterRef } from "../../../testkit/cluster/read";
@@ -13,9 +13,9 @@ import { noteGap } from "../silence";
 
 const all = (count: number) => ({ members: instancesOf(SHOP, count) });
 
-describe("scaling under writers", () => {
+describe("scaling under load", () => {
   scenario(
-    "3 -> 5 -> 3: nobody's row is lost, the volumes stay, and one that comes back is taken in again",
+    "going from 3 to 5 instances and back loses no row, retains the volumes and lets a removed instance rejoin",
     () =>
       underWriters({}, async (writers) => {
         const first = leadershipOf(await wholeShop()).primary;
@@ -36,9 +36,9 @@ describe("scaling under writers", () => {
         );
         expect(removed.map(({ message }) => message.split(" ")[0]).sort()).toEqual(["shop-3", "shop-4"]);
         expect(await claimsOf(SHOP)).toContain("persistentvolumeclaim/data-shop-3-0");
-        // It led before those two came and went: it must not wait for what it never had from them. On two
-        // cores scaling may have cost the second its lease (docs/benchmarks.md): then the first leads already,
-        // and the second led before, too.
+        // Switch to a member that was primary before the scaling: it must not wait for anything from the
+        // removed members. On two cores, scaling may have cost `second` its lease (docs/benchmarks.md). In
+        // that case `first` is already the primary, and `second` serves equally well as the target.
         const { primary } = leadershipOf(await wholeShop());
         const again = Date.now();
         await switchTo(SHOP, primary === first ? second : first);
@@ -52,13 +52,13 @@ describe("scaling under writers", () => {
   );
 });
 
-describe("a scale-in that takes the volume, taken back while the pod is still going", () => {
+describe("reverting a scale-in while its pod and volume are being deleted", () => {
   const PAIR: ClusterRef = { namespace: NAMESPACE, name: "pair" };
   const two = { members: instancesOf(PAIR, 2) };
   afterAll(() => deleteCluster(PAIR), 150_000);
 
   scenario(
-    "does not cost a cluster of one its majority",
+    "does not cost the remaining instance its quorum",
     async () => {
       await applyCluster(PAIR, { instances: 2, storage: { scaleIn: "delete" } });
       await awaitMembers(PAIR, two);

@@ -1,6 +1,6 @@
 /**
- * A cluster of MySQL 8.0 under writers: a failover, then the way to 8.4. It runs with `MYSQL=8.0`, on images
- * that are made for it (images/ofSeries.ts).
+ * Fails over a MySQL 8.0 cluster under load and upgrades it to 8.4. Runs only with `MYSQL=8.0`, on images
+ * built by images/ofSeries.ts.
  */
 import { beforeAll, describe, expect } from "vitest";
 import { seriesImage } from "../../../images/ofSeries";
@@ -15,7 +15,7 @@ import { NAMESPACE, scenario, UNHURRIED, WHOLE_MS, writingTo } from "../shop";
 import { noteGap } from "../silence";
 
 const OLD: ClusterRef = { namespace: NAMESPACE, name: "old" };
-/** Each instance rewrites MySQL's own tables at its first start. */
+/** Each instance upgrades MySQL's system tables on its first start. */
 const UPGRADE_MS = 4 * WHOLE_MS;
 
 const whole = (deadlineMs = WHOLE_MS) => awaitHealthy(OLD, { deadlineMs });
@@ -28,7 +28,7 @@ describe.runIf(process.env["MYSQL"] === "8.0")("MySQL 8.0", () => {
   });
 
   scenario(
-    "8.0 fails over as 9.7 does, and goes to 8.4 with no outage longer than a switchover's",
+    "fails over, and upgrades to 8.4 with only a short write gap",
     async () => {
       await applyCluster(OLD, { version: "8.0" });
       await whole();

@@ -1,6 +1,6 @@
 /**
- * The ways into a cluster: Services of each type, IPv4 and IPv6, by the cluster's network, the nodes' ports
- * and a load balancer. Clients connect anew all the time while the primary fails over and is switched over.
+ * Tests ClusterIP, NodePort and LoadBalancer Services over IPv4 and IPv6. Clients keep reconnecting during a
+ * failover and a switchover.
  */
 import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
@@ -22,9 +22,9 @@ import { awaitMembers, instancesOf, leaderOf, patchSpec, switchTo } from "../mem
 import { lookAt, NAMESPACE, podOf, scenario, SHOP, WHOLE_MS, wholeShop } from "../shop";
 import type { Door, DoorsSettings, Seen } from "./doorsClient";
 
-/** Of the network between the nodes, and nobody's. */
+/** Unused addresses in the node network. */
 const BALANCER = { ip: "10.99.0.100", ipv6: "fd99::100" };
-/** Connections through each door, on a machine that has no time for them. */
+/** The minimum per endpoint, low enough for a busy machine. */
 const ENOUGH = 5;
 const MEMBERS = instancesOf(SHOP, 3);
 const POOL = "eu";
@@ -40,7 +40,7 @@ interface Service {
 }
 const read = (name: string) => kubectlJson<Service>(["-n", NAMESPACE, "get", "service", name]);
 
-/** What a provider's controller does for a Service of type LoadBalancer. */
+/** Assigns ingress addresses as a cloud provider's controller would. */
 async function playBalancer(service: string): Promise<void> {
   const ingress = [{ ip: BALANCER.ip }, { ip: BALANCER.ipv6 }];
   const patch = JSON.stringify({ status: { loadBalancer: { ingress } } });
@@ -57,7 +57,7 @@ async function awaitService(name: string, holds: (service: Service) => boolean):
 
 const setServices = (services: object): Promise<void> => patchSpec(SHOP, { services });
 
-/** Who leads, once all serve: the pool's member does not vote. */
+/** Returns the primary once all members are ready. The read replica does not vote. */
 async function wholeLeader(): Promise<MemberStatus> {
   await awaitMembers(SHOP, { members: [...MEMBERS, `${SHOP.name}-${POOL}-0`], voters: MEMBERS });
   return leaderOf(SHOP);
@@ -114,7 +114,7 @@ async function allDoors(): Promise<Door[]> {
   ];
 }
 
-/** Runs `run` while clients connect through all doors. @returns what they saw, by door */
+/** Calls `run` while clients connect to all endpoints, and returns the statistics by endpoint. */
 async function throughAllDoors(
   doors: readonly Door[],
   run: () => Promise<void>,
@@ -137,54 +137,57 @@ async function throughAllDoors(
   return new Map(Object.entries(JSON.parse(output) as Record<string, Seen>));
 }
 
-scenario("through every door for writes one comes to the primary alone, whoever that is", async () => {
-  const { host = "" } = (await allDoors()).find(({ writes }) => writes) ?? {};
-  const table = await connectTo(
-    await appAccess(SHOP),
-    (await readEndpoint(SHOP, "primary")).addresses[0] ?? host,
-    5_000,
-  );
-  await table.query(
-    "CREATE TABLE IF NOT EXISTS doors (id INT AUTO_INCREMENT PRIMARY KEY, door TEXT, pod TEXT)",
-  );
-  table.destroy();
-  const doors = await allDoors();
-  const leaders = new Set<string>();
-  const seen = await throughAllDoors(doors, async () => {
-    await sleep(5_000);
-    const before = await lookAt();
-    const { primary } = leadershipOf(before);
-    leaders.add(primary);
-    await killInPod(podOf(primary), "mysqld");
-    leaders.add((await awaitNewTerm(before)).primary);
-    const { name } = await wholeLeader();
-    leaders.add(name);
-    await switchTo(SHOP, MEMBERS.find((other) => other !== name) ?? "");
-    leaders.add((await wholeLeader()).name);
-    await sleep(5_000);
-  });
-  const writers = doors
-    .filter(({ writes }) => writes)
-    .map(({ name }) => ({ name, ...seen.get(name) }) as Seen & { name: string });
-  const sum = (count: (one: Seen) => number): number => writers.reduce((all, one) => all + count(one), 0);
-  const wrong = sum((one) => one.wrong.length);
-  console.log(
-    `${sum((one) => one.connections)} connections through ${writers.length} doors for writes, ${sum((one) => one.written)} rows, ${wrong} on a member that is not the primary`,
-  );
-  expect(wrong, JSON.stringify(writers)).toBe(0);
-  const pods = [...leaders].map(names.pod).sort();
-  for (const one of writers) {
-    expect(one.written, JSON.stringify(one)).toBeGreaterThan(ENOUGH);
-    expect(pods, one.name).toEqual(expect.arrayContaining(Object.keys(one.pods)));
-  }
-  for (const member of [...MEMBERS, names.poolService(SHOP.name, POOL)]) {
-    const pod = member.endsWith(POOL) ? `${member}-0-0` : names.pod(member);
-    expect(Object.keys(seen.get(member)?.pods ?? {}), member).toEqual([pod]);
-  }
-  expect(seen.get("replicas' node port")?.connections).toBeGreaterThan(ENOUGH);
-});
+scenario(
+  "every write endpoint routes only to the current primary during failover and switchover",
+  async () => {
+    const { host = "" } = (await allDoors()).find(({ writes }) => writes) ?? {};
+    const table = await connectTo(
+      await appAccess(SHOP),
+      (await readEndpoint(SHOP, "primary")).addresses[0] ?? host,
+      5_000,
+    );
+    await table.query(
+      "CREATE TABLE IF NOT EXISTS doors (id INT AUTO_INCREMENT PRIMARY KEY, door TEXT, pod TEXT)",
+    );
+    table.destroy();
+    const doors = await allDoors();
+    const leaders = new Set<string>();
+    const seen = await throughAllDoors(doors, async () => {
+      await sleep(5_000);
+      const before = await lookAt();
+      const { primary } = leadershipOf(before);
+      leaders.add(primary);
+      await killInPod(podOf(primary), "mysqld");
+      leaders.add((await awaitNewTerm(before)).primary);
+      const { name } = await wholeLeader();
+      leaders.add(name);
+      await switchTo(SHOP, MEMBERS.find((other) => other !== name) ?? "");
+      leaders.add((await wholeLeader()).name);
+      await sleep(5_000);
+    });
+    const writers = doors
+      .filter(({ writes }) => writes)
+      .map(({ name }) => ({ name, ...seen.get(name) }) as Seen & { name: string });
+    const sum = (count: (one: Seen) => number): number => writers.reduce((all, one) => all + count(one), 0);
+    const wrong = sum((one) => one.wrong.length);
+    console.log(
+      `${sum((one) => one.connections)} connections through ${writers.length} doors for writes, ${sum((one) => one.written)} rows, ${wrong} on a member that is not the primary`,
+    );
+    expect(wrong, JSON.stringify(writers)).toBe(0);
+    const pods = [...leaders].map(names.pod).sort();
+    for (const one of writers) {
+      expect(one.written, JSON.stringify(one)).toBeGreaterThan(ENOUGH);
+      expect(pods, one.name).toEqual(expect.arrayContaining(Object.keys(one.pods)));
+    }
+    for (const member of [...MEMBERS, names.poolService(SHOP.name, POOL)]) {
+      const pod = member.endsWith(POOL) ? `${member}-0-0` : names.pod(member);
+      expect(Object.keys(seen.get(member)?.pods ?? {}), member).toEqual([pod]);
+    }
+    expect(seen.get("replicas' node port")?.connections).toBeGreaterThan(ENOUGH);
+  },
+);
 
-scenario("a load balancer lets in whom its source ranges name", async () => {
+scenario("a load balancer accepts connections only from its source ranges", async () => {
   const reach = (netns: string): Promise<number | null> => {
     const script = `require("net").connect(3306, "${BALANCER.ip}").once("data", () => process.exit(0)); setTimeout(() => process.exit(7), 3000)`;
     const child = inNamespace(netns, [process.execPath, "-e", script]);
@@ -194,24 +197,21 @@ scenario("a load balancer lets in whom its source ranges name", async () => {
   expect(await reach(NODES[1]?.netns ?? "")).toBe(7);
 });
 
-scenario(
-  "the API server takes the examples for load balancers, and the Services that they make",
-  async () => {
-    const folder = join(CHECKOUT, "examples/services");
-    for (const file of readdirSync(folder)) {
-      const example = load(readFileSync(join(folder, file), "utf8")) as MySQLCluster;
-      const metadata = { name: "door", namespace: NAMESPACE };
-      const owner = { metadata: { ...metadata, uid: randomUUID() } };
-      const place = { cluster: owner, ...metadata, clusterDomain: NETWORK.domain };
-      const objects = [{ ...example, metadata }, ...services(place, withDefaults(example.spec))];
-      const input = JSON.stringify({ apiVersion: "v1", kind: "List", items: objects });
-      const answer = await kubectl(["apply", "--dry-run=server", "-f", "-"], { input });
-      expect(answer, file).toMatch(/service\/door-primary created \(server dry run\)/);
-    }
-  },
-);
+scenario("the API server accepts the load balancer examples and their generated Services", async () => {
+  const folder = join(CHECKOUT, "examples/services");
+  for (const file of readdirSync(folder)) {
+    const example = load(readFileSync(join(folder, file), "utf8")) as MySQLCluster;
+    const metadata = { name: "door", namespace: NAMESPACE };
+    const owner = { metadata: { ...metadata, uid: randomUUID() } };
+    const place = { cluster: owner, ...metadata, clusterDomain: NETWORK.domain };
+    const objects = [{ ...example, metadata }, ...services(place, withDefaults(example.spec))];
+    const input = JSON.stringify({ apiVersion: "v1", kind: "List", items: objects });
+    const answer = await kubectl(["apply", "--dry-run=server", "-f", "-"], { input });
+    expect(answer, file).toMatch(/service\/door-primary created \(server dry run\)/);
+  }
+});
 
-scenario("another type keeps the address, the node port and people's annotations", async () => {
+scenario("changing the Service type keeps the cluster IP, the node port and user annotations", async () => {
   const before = await read(PRIMARY);
   const [{ nodePort }] = before.spec.ports;
   await kubectl(["-n", NAMESPACE, "annotate", "service", PRIMARY, "example.com/by-hand=kept"]);

@@ -1,4 +1,4 @@
-/** A cluster of one whose volumes are to go with it. */
+/** Tests a single-instance cluster whose volumes are deleted with it. */
 import { expect } from "vitest";
 import { readCluster, type ClusterRef } from "../../../testkit/cluster/read";
 import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
@@ -9,7 +9,7 @@ import { NAMESPACE, scenario, WHOLE_MS } from "../shop";
 const LONER: ClusterRef = { namespace: NAMESPACE, name: "loner" };
 
 scenario(
-  "becomes Ready without an election quorum to wait for, and leaves nothing",
+  "a single-instance cluster becomes Ready and leaves no objects behind when deleted",
   async () => {
     await applyCluster(LONER, { instances: 1, deletion: { volumes: "delete" } });
     const ready = ["wait", "mysqlcluster/loner", "--for=condition=Ready", "--timeout=180s"];

@@ -1,6 +1,6 @@
 /**
- * Two clusters in two namespaces with the same data: one follows the other, and the writes go there and back,
- * under eight writers who know both addresses.
+ * Switches back and forth between a cluster and its replica cluster in another namespace, while eight clients
+ * that know both addresses write.
  */
 import { afterAll, beforeAll } from "vitest";
 import { awaitHealthy } from "../../../testkit/cluster/read";
@@ -23,7 +23,7 @@ beforeAll(makeBothSites, 900_000);
 afterAll(removeBothSites, 300_000);
 
 scenario(
-  "the writes go over and back three times, by operations and by manifests: no acknowledged row is lost",
+  "three rounds of site switchover and failback, by operation and by manifest, lose no acknowledged row",
   () =>
     writingToBoth(BOTH_SITES, async (writers) => {
       const planned = Date.now();

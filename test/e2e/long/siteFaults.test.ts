@@ -1,6 +1,7 @@
 /**
- * Random faults in the midst of changes of the writing site, by the real controller. Eight writers use both
- * Services, and a client at each mysqld counts one row up. `N=100 SEED=7`; `FROM=41` leaves out the first 40.
+ * Injects random faults during site switchovers, with the real controller. Eight clients write through both
+ * Services, and one client per mysqld increments a shared counter. `N` sets the number of faults and `SEED`
+ * their sequence; `FROM=41` skips the first 40.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { names } from "../../../api/kinds/names";
@@ -25,7 +26,7 @@ import { typed, WEST, writingToBoth } from "../sites";
 const [N, SEED, FROM] = [setting("N", 6), setting("SEED", 1), setting("FROM", 1)];
 const MOST_MS = 300_000 + N * 90_000;
 
-/** What the writer's leader says when the fault comes; `before`: what it said when nothing was asked. */
+/** The states of the writable site that trigger a fault. `before` is its status before the request. */
 const STEPS: Readonly<Record<string, (now: SiteStatus, before: SiteStatus) => boolean>> = {
   "it is asked": () => true,
   "the writer is closed": ({ phase }, before) => phase !== before.phase,
@@ -33,7 +34,7 @@ const STEPS: Readonly<Record<string, (now: SiteStatus, before: SiteStatus) => bo
   "the former writer follows": ({ phase }) => phase === "follows",
 };
 
-/** A writer says nothing of sites before the first change. */
+/** A writable cluster reports no site status before its first switchover. */
 const NEVER_CHANGED: SiteStatus = { phase: "writes", epoch: 0 };
 
 const next = random(SEED);
@@ -45,7 +46,7 @@ const INCIDENTS = Array.from({ length: N }, (_, at) => ({
   part: pick(["primary", "primary", "every member", "link"]),
   step: pick(Object.keys(STEPS)),
   by: pick(["promote", "manifests"]),
-  // Longer than the writer stays closed by itself, for some.
+  // The longest duration exceeds the timeout after which the old site resumes writes.
   awayMs: pick([0, 2_000, 11_000]),
 })).slice(FROM - 1);
 type Incident = (typeof INCIDENTS)[number];
@@ -61,7 +62,7 @@ async function connectAt(site: ClusterRef, instance: string) {
   return connectTo(await appAccess(site), pod?.ip ?? "", 2_000);
 }
 
-/** Without any further order. @returns who takes writes then */
+/** Waits until the sites converge without intervention, and returns the writable one. */
 function settled(writers: Writers): Promise<ClusterRef> {
   return waitFor("one takes writes, the other follows", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
     const [east, west] = await Promise.all([readCluster(EAST), readCluster(WEST)]);
@@ -81,7 +82,7 @@ function settled(writers: Writers): Promise<ClusterRef> {
   });
 }
 
-/** Only the follower has a link, and that has no mysqld: it is cut off. */
+/** Only the replica cluster has a link pod. That pod has no mysqld, so its fault is always a partition. */
 async function prepare({ fault, side, part }: Incident, from: ClusterRef): Promise<readonly Inject[]> {
   const site = side === "writer" && part !== "link" ? from : otherOf(from);
   const target = { namespace: site.namespace, node: "", processes: ["mysqld", "agent"] as const };
@@ -92,7 +93,7 @@ async function prepare({ fault, side, part }: Incident, from: ClusterRef): Promi
 }
 
 async function changeUnder(incident: Incident, from: ClusterRef): Promise<void> {
-  // An election that the last fault has begun may come only now.
+  // An election caused by the previous fault may still be pending.
   const [faults, { site: before = NEVER_CHANGED }, pods] = await waitFor(
     "primaries",
     { deadlineMs: WHOLE_MS },
@@ -111,7 +112,7 @@ async function changeUnder(incident: Incident, from: ClusterRef): Promise<void> 
   });
   const struck = await Promise.all(faults.map((inject) => inject()));
   if (struck.some(({ undo }) => undo)) await sleep(incident.awayMs);
-  // A link's pod goes when its site takes the writes.
+  // The link pod is deleted when its cluster is promoted.
   const undone = Promise.all(struck.map(async ({ undo }) => undo?.()));
   await (incident.part === "link" ? undone.catch(() => undefined) : undone);
   await asking;
@@ -144,7 +145,7 @@ beforeAll(makeBothSites, 900_000);
 afterAll(removeBothSites, 300_000);
 
 test(
-  `${INCIDENTS.length} faults of seed ${SEED}: never two that take writes, and every acknowledged row is on both`,
+  `at most one site is writable and both keep every acknowledged row (faults: ${INCIDENTS.length}, seed: ${SEED})`,
   async () => {
     for (const statement of MAKE_COUNTER) await query(EAST, statement);
     const places = BOTH_SITES.flatMap(([site, instances]) =>

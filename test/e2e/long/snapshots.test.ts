@@ -1,6 +1,6 @@
 /**
- * Backups as snapshots of a volume in use, and what becomes of them: new clusters with their moment and with
- * a later one, another on the VolumeSnapshot itself; and a storage that takes none.
+ * Tests snapshot backups of attached volumes: restores with and without binary logs, bootstrap from the
+ * VolumeSnapshot itself, and the fallback for storage without online snapshots.
  */
 import { afterAll, beforeAll, expect } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
@@ -27,7 +27,7 @@ const backup: MySQLClusterSpec["backup"] = {
   archive: { interval: "5s" },
 };
 const storage = { size: "3Gi", storageClass: DISKS.growing };
-/** The volume is as large as the snapshot needs. */
+/** The size is deliberately too small: the restore must enlarge the volume to fit the snapshot. */
 const ALONE = {
   ...{ instances: 1, storage: { ...storage, size: "1Gi" } },
   deletion: { volumes: "delete" },
@@ -53,13 +53,13 @@ afterAll(async () => {
 }, 300_000);
 
 scenario(
-  "a snapshot of a replica is a backup, and costs the writers no more than a switchover",
+  "a snapshot backup of a replica is verified and causes at most a short write gap",
   () =>
     writingTo(
       { ref: DEPOT, copies: 3, settled: () => awaitHealthy(DEPOT, { deadlineMs: WHOLE_MS }) },
       async (writers) => {
         await query(DEPOT, "INSERT INTO stock VALUES (1), (2)");
-        // It has a GTID that InnoDB does not know of.
+        // This statement gets a GTID that InnoDB does not record.
         await query(DEPOT, "DROP TABLE IF EXISTS nothing");
         const at = Date.now();
         const { status } = await backUp("depot-monday", { cluster: DEPOT.name, method: "snapshot" });
@@ -76,7 +76,7 @@ scenario(
   DEPOT,
 );
 
-/** A cluster of one that begins with the backup. @returns how many rows it has */
+/** Restores the backup to a single-instance cluster and returns its row count. */
 async function restored(to?: { readonly latest: true }): Promise<number> {
   const restore = { backup: "depot-monday", ...(to && { to }) };
   await applyCluster(AGAIN, { ...ALONE, bootstrap: { restore } });
@@ -87,7 +87,7 @@ async function restored(to?: { readonly latest: true }): Promise<number> {
 }
 
 scenario(
-  "a new cluster begins with it alone, another with all that was committed since",
+  "a snapshot backup is restored both as taken and rolled forward to the latest commit",
   async () => {
     await query(DEPOT, "INSERT INTO stock VALUES (3)");
     const at = Date.now();
@@ -99,7 +99,7 @@ scenario(
 );
 
 scenario(
-  "another one begins on the VolumeSnapshot alone, and its second instance copies the first",
+  "a cluster bootstraps directly from a VolumeSnapshot and clones its second instance",
   async () => {
     const { status } = await backUp("depot-monday", { cluster: DEPOT.name, method: "snapshot" });
     const dataSource = { name: status?.snapshot ?? "" };
@@ -111,7 +111,7 @@ scenario(
 );
 
 scenario(
-  "a storage that takes no snapshot of a volume in use: a copy, and it says why",
+  "a backup falls back to a clone, with the reason, if attached volumes cannot be snapshotted",
   async () => {
     await applyCluster(STUBBORN, {
       ...{ instances: 1, backup },

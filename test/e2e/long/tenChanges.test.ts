@@ -1,6 +1,6 @@
 /**
- * Ten changes in one apply, and at each step of them somebody dies: the controller, an agent, a node. The
- * cluster ends as the spec says.
+ * Applies ten changes together and kills the controller, an agent or a node at each step of the rollout. The
+ * cluster must converge to the spec.
  */
 import type { RowDataPacket } from "mysql2/promise";
 import { afterAll, describe, expect } from "vitest";
@@ -32,7 +32,7 @@ const CHANGES = {
 };
 const WITHOUT = Object.fromEntries(Object.keys(CHANGES).map((field) => [field, null]));
 
-/** Who dies next, in turn. */
+/** The faults are injected in rotation. Each returns the name of its victim. */
 const STRIKES: readonly ((pods: readonly PodView[]) => Promise<string>)[] = [
   async () => {
     const names = await kubectl(["-n", "pepr-system", "get", "pods", "-o", "name"]);
@@ -53,7 +53,7 @@ const STRIKES: readonly ((pods: readonly PodView[]) => Promise<string>)[] = [
   },
 ];
 
-/** Changes whenever a step is done. */
+/** Returns a value that changes with each step of the rollout. */
 async function stepOf(): Promise<string> {
   const { status } = (await readCluster(SHOP)) ?? {};
   const made = (await readPods(SHOP)).map(({ name, uid }) => `${name} ${uid}`).sort();
@@ -62,7 +62,6 @@ async function stepOf(): Promise<string> {
 
 const WANTED = { token: "2", wait: "3600", slow: "2.000000", team: "ledger", memory: "2Gi" };
 
-/** Of one instance, what the changes are about. */
 async function hasNow({ name, ip = "" }: PodView): Promise<object> {
   const connection = await connectTo(await appAccess(SHOP), ip);
   try {
@@ -81,7 +80,10 @@ async function hasNow({ name, ip = "" }: PodView): Promise<object> {
   }
 }
 
-/** What is not yet as the spec says. The preferred primary waits: for an hour nobody may have died. */
+/**
+ * Describes what does not match the spec yet. It ignores the preferred primary, which only takes effect after
+ * an hour without failures.
+ */
 async function missing(): Promise<string | undefined> {
   const { status, metadata } = (await readCluster(SHOP)) ?? {};
   const isDone = status?.phase === "Ready" && status.observedGeneration === metadata?.generation;
@@ -96,7 +98,7 @@ describe("ten changes in one apply", () => {
     await patchSpec(SHOP, WITHOUT);
   });
 
-  scenario("with a death at each step, under eight writers", () =>
+  scenario("converge under load despite a fault at each step", () =>
     underWriters({ writers: 8, pauseMs: 50 }, async (writers) => {
       const { primary } = leadershipOf(await wholeShop());
       const planned = Date.now();

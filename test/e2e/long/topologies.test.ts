@@ -1,4 +1,4 @@
-/** `topology: async`: changed under writers; planned changes lose nothing, and a failover names what it loses. */
+/** Tests `topology: async` under load. Planned changes lose nothing, and a failover reports what it loses. */
 import { afterAll, describe, expect } from "vitest";
 import { countGtid, parseGtidSet } from "../../../api/mysql/gtid";
 import { verdict } from "../../../testkit/clients/verdict";
@@ -11,7 +11,7 @@ import { instancesOf, leaderOf, patchSpec, switchTo } from "../members";
 import { noteGap } from "../silence";
 import { podOf, SHOP, scenario, underWriters, WHOLE_MS, wholeAgain, wholeShop } from "../shop";
 
-/** As `FaultTolerant` tells it. */
+/** Changes the topology and waits until the FaultTolerant condition reflects it. */
 const becomes = async (topology: "raft" | "async"): Promise<void> => {
   await patchSpec(SHOP, { topology });
   const wanted = topology === "async" ? "LossyAsync" : "AsExpected";
@@ -23,10 +23,10 @@ const becomes = async (topology: "raft" | "async"): Promise<void> => {
   });
 };
 
-describe("commits that wait for nobody", () => {
+describe("asynchronous replication", () => {
   afterAll(() => becomes("raft"));
 
-  scenario("there and back under writers, with a switchover on either side", () =>
+  scenario("is enabled and disabled under load, with a lossless switchover in each topology", () =>
     underWriters({ writers: 8 }, async (writers) => {
       const { primary, term } = leadershipOf(await wholeShop());
       const [one = "", other = ""] = instancesOf(SHOP, 3).filter((name) => name !== primary);
@@ -51,7 +51,7 @@ describe("commits that wait for nobody", () => {
     }),
   );
 
-  scenario("a primary dies with commits that no replica has: they are named", async () => {
+  scenario("reports the commits that are lost in a failover", async () => {
     await wholeShop();
     await becomes("async");
     const writers = await Writers.start(SHOP, { writers: 8 });
@@ -62,7 +62,7 @@ describe("commits that wait for nobody", () => {
       for (const name of replicas) await cutPod(podOf(primary), { direction: "out", peer: podOf(name) });
       await sleep(200);
       const { at } = await killInPod(podOf(primary), "mysqld");
-      // What is on its way would still arrive.
+      // Keep the partition until the failover, or buffered packets would still arrive.
       await waitFor("another primary", { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
         const { name } = await leaderOf(SHOP);
         return name === primary ? "it still leads" : { value: undefined };

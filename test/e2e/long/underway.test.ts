@@ -1,7 +1,4 @@
-/**
- * What test/faults/loads.ts keeps under way while a fault strikes, once more on Kubernetes: the primary's
- * mysqld dies amid it.
- */
+/** Kills the primary's mysqld on Kubernetes during each workload of test/faults/loads.ts. */
 import { createConnection, type RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
@@ -30,7 +27,7 @@ const UNDER_WAY: readonly (readonly [what: string, load: LoadName])[] = [
   [`${IDLE_CONNECTIONS} idle connections`, "idle-connections"],
 ];
 
-/** The mysqld of a pod: for applications at its address, for us at its socket. */
+/** `connect` uses the pod IP as an application does. `sql` uses the socket and the system account. */
 function serverOf({ name, ip = "" }: PodView): Server {
   return {
     connect: async (connectTimeout) => connectTo(await appAccess(SHOP), ip, connectTimeout),
@@ -67,7 +64,7 @@ async function allow(connections: number | null): Promise<void> {
   });
 }
 
-describe("the primary's mysqld dies and nothing is half done, amid", () => {
+describe("killing the primary's mysqld leaves no partial transaction with", () => {
   beforeAll(async () => {
     await wholeShop();
     await allow(IDLE_CONNECTIONS + 100);

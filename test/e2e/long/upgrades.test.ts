@@ -1,7 +1,7 @@
 /**
- * Another image of MySQL, by MySQLOperation, under writers: one that is well goes round, the primary last;
- * one that has no mysqld costs a single replica two restarts, and the former image is back. Both are of
- * one series: test/process/long/upgradeRollback.test.ts has the rollback across series.
+ * Upgrades the MySQL image with a MySQLOperation under load. A working image rolls out with the primary last.
+ * An image without mysqld restarts one replica twice and is rolled back. Both are in the same series;
+ * test/process/long/upgradeRollback.test.ts covers rollback across series.
  */
 import { describe, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
@@ -33,8 +33,8 @@ const uids = async (): Promise<ReadonlyMap<string, string | undefined>> =>
 const upgrade = (name: string, image: string): Promise<string> =>
   applyManifests(operationManifest(name, { type: "upgrade", upgrade: { version: "9.7.4", image } }));
 
-describe("another image of MySQL under writers", () => {
-  scenario("goes round, the primary last; one without a mysqld stops at the first and is taken back", () =>
+describe("a MySQL image upgrade under load", () => {
+  scenario("rolls out a working image, and rolls back a broken one after the first replica", () =>
     underWriters(UNHURRIED, async (writers) => {
       const { primary } = leadershipOf(await wholeShop());
       const planned = Date.now();

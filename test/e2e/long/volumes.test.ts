@@ -1,6 +1,6 @@
 /**
- * Volumes under eight writers: one more for the logs, then smaller ones for the data. On disks that grow
- * online and cannot shrink, as those of clouds do.
+ * Adds a log volume and then shrinks the data volumes under load. Like cloud disks, the disks can expand
+ * online but cannot shrink.
  */
 import { afterAll, beforeAll, expect } from "vitest";
 import { DISKS, startDisks } from "../../../sandbox/disks";
@@ -15,7 +15,7 @@ import { noteGap } from "../silence";
 
 const LEAN: ClusterRef = { namespace: NAMESPACE, name: "lean" };
 const whole = () => awaitHealthy(LEAN, { deadlineMs: WHOLE_MS });
-/** Three restarts, or three copies of the data, one after the other. */
+/** Covers three consecutive restarts or clones. */
 const ROLLING_MS = 420_000;
 
 beforeAll(async () => {
@@ -26,7 +26,7 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => deleteCluster(LEAN), 150_000);
 
-/** Until the volumes are as the test wants them, and nothing of the change is outstanding. */
+/** Waits until every volume satisfies `isDone` and no change is pending. */
 async function awaitVolumes(what: string, isDone: (name: string, has: string) => boolean): Promise<void> {
   await waitFor(what, { deadlineMs: ROLLING_MS, everyMs: 1_000 }, async () => {
     const { status, metadata } = (await readCluster(LEAN)) ?? {};
@@ -39,7 +39,7 @@ async function awaitVolumes(what: string, isDone: (name: string, has: string) =>
 }
 
 scenario(
-  "a volume for the logs: each pod gets one in its turn, and the slow log is on it",
+  "an extra volume is rolled out to every pod and holds the slow query log",
   () =>
     writingTo({ ref: LEAN, copies: 3, settled: whole }, async (writers) => {
       const { primary } = leadershipOf(await whole());
@@ -70,7 +70,7 @@ scenario(
 );
 
 scenario(
-  "smaller volumes: refused without a word, then each instance is rebuilt, the primary last",
+  "shrinking volumes requires the allow annotation and then rebuilds each instance",
   () =>
     writingTo({ ref: LEAN, copies: 3, settled: whole }, async (writers) => {
       await expect(patchSpec(LEAN, { storage: { size: "2Gi" } })).rejects.toThrow(/volumes cannot shrink/);

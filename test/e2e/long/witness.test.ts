@@ -1,4 +1,4 @@
-/** Two copies of the data, a witness, and a read replica that has no say. */
+/** Tests two instances with a witness and a non-voting read replica. */
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
 import { readMembers, readPods, kube, type ClusterRef } from "../../../testkit/cluster/read";
@@ -30,7 +30,7 @@ describe("two instances, a witness and a read replica", () => {
   afterAll(() => deleteCluster(DUO), 150_000);
 
   scenario(
-    "become whole: who votes, who holds data, where reads go",
+    "become Ready with the expected voters, roles and pool endpoints",
     async () => {
       await awaitMembers(DUO, { members: ALL, voters: VOTERS });
       const roles = await rolesOf(DUO);
@@ -50,7 +50,7 @@ describe("two instances, a witness and a read replica", () => {
   );
 
   scenario(
-    "outlive the loss of the primary's node: the other copy goes on with the witness, and takes it in again",
+    "fail over with the witness's vote when the primary's node is lost, and readmit the old primary",
     () =>
       writingTo({ ref: DUO, copies: 3 }, async (writers) => {
         await awaitMembers(DUO, { members: ALL, voters: VOTERS });
@@ -86,7 +86,7 @@ describe("two instances, a witness and a read replica", () => {
   );
 
   scenario(
-    "lose the read replica when it is not wanted any more",
+    "drop the read replica when it is removed from the spec",
     async () => {
       await patchSpec(DUO, { readReplicas: null });
       await awaitMembers(DUO, { members: VOTERS, voters: VOTERS });
