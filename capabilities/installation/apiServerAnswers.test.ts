@@ -10,7 +10,7 @@ const cases: readonly (readonly [string, readonly number[], number])[] = [
   ["is away, then refuses", [0, 401], 2],
 ];
 
-test.each(cases)("the API server %s", async (_case, statuses, tries) => {
+test.each(cases)("stops waiting when the API server %s", async (_case, statuses, tries) => {
   let asked = 0;
   const told: unknown[] = [];
   const kube = {

@@ -1,6 +1,7 @@
 /**
- * Pepr asks for its store once, when it is made; when nobody answers then, the process never serves a webhook
- * nor opens a watch (pepr.md, HTTPS server). So it is made when the API server answers: any answer will do.
+ * Pepr requests its store only once, at construction. Without a response, the process never serves a webhook
+ * or opens a watch (pepr.md, HTTPS server). Pepr is therefore constructed only after the API server has given
+ * a response, even an error.
  */
 import { isAway } from "../../kube/errors";
 import { MODULE, NAMESPACE } from "./names";
@@ -8,7 +9,7 @@ import type { Kube } from "../../kube/port";
 
 const POLL_MS = 1_000;
 
-/** What Pepr is about to ask for. */
+/** The object that Pepr will request. */
 const STORE = {
   apiVersion: "pepr.dev/v1",
   kind: "PeprStore",
@@ -16,7 +17,7 @@ const STORE = {
   name: `${MODULE}-store`,
 } as const;
 
-/** Waits until the API server answers, as long as it takes. `told` hears, once, that it has to wait. */
+/** Waits indefinitely. `onWaiting` is called once, if the first attempt fails. */
 export async function untilAnswered(
   kube: Pick<Kube, "get">,
   told: (error: unknown) => void,

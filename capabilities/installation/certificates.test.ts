@@ -7,7 +7,7 @@ const DAY_MS = 86_400_000;
 const NOW = new Date("2026-11-21T12:00:00Z");
 const inDays = (days: number) => new Date(NOW.getTime() + days * DAY_MS);
 
-/** A leaf with a CA of its own; both valid from `from` to `to` days from now. */
+/** Creates a leaf and its CA, both valid between `from` and `to` days from now. */
 async function made(from: number, to: number, name: string = SERVICE_NAME) {
   const [notBefore, notAfter] = [inDays(from), inDays(to)];
   const authority = await makeAuthority(`CA ${from} ${to}`, notBefore, notAfter);
@@ -43,7 +43,7 @@ const facts = (pair: Pair | undefined, ...bundles: string[]): Facts => ({
 });
 const both = (bundle: string) => [bundle, bundle] as const;
 
-describe("renewed", () => {
+describe("the webhook certificate", () => {
   const cases: readonly (readonly [string, () => Facts, string])[] = [
     ["there is none", () => facts(undefined), "there is none"],
     ["it is no certificate", () => ({ ...facts(inUse), stored: { certificate: "x" } }), "it cannot be read"],
@@ -56,12 +56,12 @@ describe("renewed", () => {
       "nobody knows its CA",
     ],
   ];
-  test.each(cases)("%s", (_case, given, why) => {
+  test.each(cases)("is renewed when %s", (_case, given, why) => {
     expect(nextStep(given())).toMatchObject({ what: "renew", why: expect.stringContaining(why) as string });
   });
 });
 
-test("a renewal keeps every CA that is trusted, but those that have ended", () => {
+test("keeps every trusted CA that has not expired during a renewal", () => {
   const bundle = bundleOf([ending.authority, older.authority, ended.authority]);
   const step = nextStep(facts(ending, ...both(bundle)));
   expect(step).toMatchObject({
@@ -70,34 +70,34 @@ test("a renewal keeps every CA that is trusted, but those that have ended", () =
   });
 });
 
-test("good for long and alone trusted: nothing", () => {
+test("does nothing when the certificate is valid and only its CA is trusted", () => {
   expect(nextStep(facts(inUse, ...both(inUse.authority)))).toEqual({ what: "nothing" });
   // Webhooks that are not installed yet need nothing either.
   expect(nextStep(facts(inUse))).toEqual({ what: "nothing" });
 });
 
-describe("whom to trust", () => {
+describe("the webhooks' CA bundle", () => {
   const trusted = (pairs: readonly Pair[]) => pairs.map(({ authority }) => authority.trim()).join("\n");
   const bundleAfter = (given: Facts) => {
     const step = nextStep(given);
     return step.what === "trust" ? step.bundle.trim() : step.what;
   };
-  test("a webhook that trusts nobody yet is told", () => {
+  test("is set on a webhook that has none", () => {
     expect(bundleAfter(facts(inUse, "", inUse.authority))).toBe(trusted([inUse]));
   });
-  test("somebody else's bundle is put right: the leaf's CA is in the Secret", () => {
+  test("is corrected from the Secret if it holds another CA", () => {
     expect(bundleAfter(facts(inUse, ...both(older.authority)))).toBe(trusted([inUse]));
   });
-  test("on the day of a change the former CA stays: a pod may still serve its leaf", () => {
+  test("keeps the previous CA for a day, because a pod may still serve its leaf", () => {
     const bundle = bundleOf([fresh.authority, inUse.authority]);
     expect(bundleAfter(facts(fresh, ...both(bundle)))).toBe("nothing");
     expect(bundleAfter(facts(fresh, inUse.authority, bundle))).toBe(trusted([fresh, inUse]));
   });
-  test("a CA that came today stays: its leaf is about to be stored", () => {
+  test("keeps a new CA whose leaf is about to be stored", () => {
     const bundle = bundleOf([inUse.authority, fresh.authority]);
     expect(bundleAfter(facts(inUse, ...both(bundle)))).toBe("nothing");
   });
-  test("a day later the former CA goes", () => {
+  test("drops the previous CA after a day", () => {
     const bundle = bundleOf([inUse.authority, older.authority]);
     expect(bundleAfter(facts(inUse, ...both(bundle)))).toBe(trusted([inUse]));
   });

@@ -1,25 +1,24 @@
 /**
- * When the webhooks' certificate is made anew, and whom the API server must trust meanwhile. Pure.
+ * Decides when to renew the webhook certificate, and which CAs the API server must trust.
  *
- * Each leaf has a CA of its own whose key nobody keeps. Nothing is refused while they change, since at any
- * time the API server trusts every leaf that some pod may serve: first it is told of the new CA, then the
- * leaf is stored, and the old CA leaves a day later, when the kubelet has long brought the new leaf into
- * every pod.
+ * Each leaf has its own CA, whose key is discarded. No request fails during a renewal, because the API server
+ * always trusts every leaf that a pod may serve. The new CA is added first, and then the leaf is stored. The
+ * old CA is removed a day later, long after the kubelet has updated every pod.
  */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { hasKeyIdentifiers } from "../cluster/certificates";
 
 const DAY_MS = 86_400_000;
-/** As the clusters' own certificates: renewed when a third is left. */
+/** Like cluster certificates, it is renewed when a third of its lifetime remains. */
 export const LEAF_DAYS = 90;
 export const RENEW_BEFORE_DAYS = 30;
 const OVERLAP_MS = DAY_MS;
 
 export interface Facts {
-  /** PEM, of the Secret; absent = there is no Secret. `authority` is absent in one that `pepr build` made. */
+  /** The Secret's PEM values, if it exists. A Secret from `pepr build` has no `authority`. */
   readonly stored?: { readonly certificate: string; readonly authority?: string };
-  /** What each webhook's caBundle says, PEM; "" = nothing. */
+  /** Each webhook's caBundle as PEM, or "" if it has none. */
   readonly bundles: readonly string[];
   /** Names and addresses by which the API server calls the webhooks. */
   readonly hosts: readonly string[];
@@ -28,12 +27,12 @@ export interface Facts {
 
 export type Step =
   | { readonly what: "nothing" }
-  /** `trusted`: PEM of the CAs that stay beside the new one. */
+  /** `trusted` holds the PEM CAs to keep alongside the new one. */
   | { readonly what: "renew"; readonly why: string; readonly trusted: readonly string[] }
-  /** The caBundle of every webhook, PEM. */
+  /** Sets this PEM bundle as the caBundle of every webhook. */
   | { readonly what: "trust"; readonly bundle: string };
 
-/** The next step towards a certificate that is good for long and alone trusted. */
+/** The goal is a certificate that is far from expiry, and whose CA is the only trusted one. */
 export function nextStep({ stored, bundles, hosts, now }: Facts): Step {
   const known = authoritiesOf([...bundles, stored?.authority ?? ""]).filter(({ cert }) =>
     endsAfter(cert, now, 0),
@@ -58,7 +57,6 @@ export function nextStep({ stored, bundles, hosts, now }: Facts): Step {
     : { what: "trust", bundle: bundleOf(wanted.map(({ pem }) => pem)) };
 }
 
-/** One PEM of several. */
 export function bundleOf(certificates: readonly string[]): string {
   return certificates.map((pem) => `${pem.trim()}\n`).join("");
 }
@@ -68,7 +66,7 @@ interface Authority {
   readonly cert: X509Certificate;
 }
 
-/** Every certificate in these texts, once; what cannot be read is none. */
+/** Skips duplicates and certificates that cannot be parsed. */
 function authoritiesOf(texts: readonly string[]): Authority[] {
   const found = new Map<string, Authority>();
   for (const pem of texts.join("\n").match(/-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g) ??
@@ -95,12 +93,12 @@ function read(pem: string): X509Certificate | undefined {
 const isFor = (leaf: X509Certificate, host: string): boolean =>
   (isIP(host) === 0 ? leaf.checkHost(host) : leaf.checkIP(host)) !== undefined;
 
-/** By the key: Pepr's leaf names no issuer (pepr.md, Manifests). */
+/** Checks only the signature, because Pepr's leaf names no issuer (pepr.md, Manifests). */
 function isSigned(leaf: X509Certificate, authority: X509Certificate): boolean {
   try {
     return leaf.verify(authority.publicKey);
   } catch {
-    return false; // A key of another kind.
+    return false; // The key has a different type.
   }
 }
 

@@ -21,7 +21,7 @@ const watch = (ageS: number, refused = false) => ({
   refused,
 });
 
-/** Seconds since the last sweep that was done, that did not fail by itself, that ended. */
+/** Takes the ages of `ResyncHealth` in seconds. */
 const sweeps = (doneS: number, blamelessS: number, endedS: number) => ({
   doneAgeMs: doneS * 1_000,
   blamelessAgeMs: blamelessS * 1_000,
@@ -45,7 +45,7 @@ describe("the controller", () => {
     ],
     ["the loop is stuck", watch(400), sweeps(301, 301, 301), ["no sweep ended for 301 s"]],
   ];
-  test.each(cases)("%s", (_case, last, facts, troubles) => {
+  test.each(cases)("liveness probe %s", (_case, last, facts, troubles) => {
     const watches = [watch(1), last as ReturnType<typeof watch>];
     expect(controllerTroubles({ watches, sweeps: facts as ReturnType<typeof sweeps> })).toEqual(troubles);
   });
@@ -57,7 +57,7 @@ describe("the controller", () => {
     ["the API server went away", true, "away", undefined],
     ["without any right", true, "refused", /403/],
   ];
-  test.each(ready)("ready: %s", (_case, hasSwept, last, trouble) => {
+  test.each(ready)("readiness probe %s", (_case, hasSwept, last, trouble) => {
     const [found, ...more] = controllerUnready(hasSwept, { ...(last && { last }) });
     expect(more).toEqual([]);
     if (trouble === undefined) expect(found).toBeUndefined();
@@ -65,14 +65,14 @@ describe("the controller", () => {
   });
 });
 
-test("a Pepr that never read its store is dead: it does not ask twice", () => {
+test("fails the liveness probe if Pepr has not read its store within a minute", () => {
   expect(storeTroubles({ status: 404, servedMs: 59_000 })).toEqual([]);
   expect(storeTroubles({ status: 404, servedMs: 61_000 })).toEqual(["Pepr has not read its store for 61 s"]);
   expect(storeTroubles({ status: 200, servedMs: 61_000 })).toEqual([]);
   expect(storeTroubles({ servedMs: 61_000 })).toEqual([]);
 });
 
-test("admission: what keeps it from answering", async () => {
+test("reports each reason why admission is not ready", async () => {
   const { leaf } = await makePair(new Date());
   const well: AdmissionFacts = {
     status: 200,
@@ -91,7 +91,7 @@ test("admission: what keeps it from answering", async () => {
   );
 });
 
-test("a watch's signs of life, and what its stream lost", () => {
+test("tracks each watch's last activity and missed events", () => {
   let nowMs = 0;
   const board = new WatchBoard(() => nowMs);
   const [pods, more] = [new EventEmitter(), new EventEmitter()];
@@ -101,9 +101,9 @@ test("a watch's signs of life, and what its stream lost", () => {
   [pods, more].forEach((events) => events.emit("connect", "/api/v1/pods"));
   const store = new EventEmitter();
   board.follow(store);
-  store.emit("list", { kind: "PeprStoreList" }); // Not followed: it is idle for ten minutes at a time.
+  store.emit("list", { kind: "PeprStoreList" }); // Not tracked, because it idles for ten minutes at a time.
   pods.emit("list", { kind: "PodList" });
-  pods.emit("cache_miss"); // All of the first list.
+  pods.emit("cache_miss"); // Misses in the initial list do not count.
   nowMs = 60_000;
   pods.emit("list", { kind: "PodList" });
   pods.emit("cache_miss");
@@ -119,7 +119,7 @@ test("a watch's signs of life, and what its stream lost", () => {
   ]);
 });
 
-test("a watch that is refused is known as such until it is heard of again", () => {
+test("marks a watch as forbidden until it is active again", () => {
   const board = new WatchBoard(() => 0);
   const pods = new EventEmitter();
   board.follow(pods);
@@ -138,7 +138,7 @@ test("a watch that is refused is known as such until it is heard of again", () =
   expect(refused()).toEqual([true, false]);
 });
 
-describe("the monitor's port", () => {
+describe("the health server", () => {
   let close = (): void => undefined;
   afterEach(() => close());
 
@@ -157,7 +157,7 @@ describe("the monitor's port", () => {
       });
   }
 
-  test("liveness and readiness say what is wrong, each its own", async () => {
+  test("reports liveness and readiness failures separately", async () => {
     const monitor = new Monitor();
     let dead: readonly string[] = [];
     monitor.live(() => dead);
@@ -171,7 +171,7 @@ describe("the monitor's port", () => {
     expect(await ask("/metrics")).toContain("process_cpu_seconds_total");
   });
 
-  test("a check that breaks is no health", async () => {
+  test("responds with 500 when a check throws", async () => {
     const monitor = new Monitor();
     monitor.live(() => {
       throw new Error("broken");

@@ -1,9 +1,9 @@
-/** Whether this process does its work; Kubernetes' probes ask. Pure. */
+/** The checks behind the liveness and readiness probes. */
 import { X509Certificate } from "node:crypto";
 import type { SweepFacts } from "../run/sweeps";
 import type { WatchAge } from "../../kube/watches";
 
-/** Every reason why it does not; empty = well. */
+/** An empty list means healthy. */
 export type Troubles = readonly string[];
 
 export interface ControllerFacts {
@@ -12,10 +12,8 @@ export interface ControllerFacts {
 }
 
 /**
- * Whether the controller has begun: until its first sweep it has seen no cluster. Without any right it does
- * nothing, either; a restart would not help that, so it is no matter of liveness.
- *
- * @param hasSwept one sweep has succeeded
+ * The controller is ready after its first successful resync, unless it has lost its permissions. A restart
+ * would not restore those, so they do not affect liveness.
  */
 export function controllerUnready(hasSwept: boolean, { last }: Pick<SweepFacts, "last">): Troubles {
   if (last === "refused") return ["the API server refuses the list of clusters (403): the rights are gone"];
@@ -24,22 +22,21 @@ export function controllerUnready(hasSwept: boolean, { last }: Pick<SweepFacts, 
 
 export interface Limits {
   /**
-   * A watch that has nothing to tell is opened anew after a minute and a half (client.ts): twice that is no
-   * accident.
+   * An idle watch reconnects after 90 s (client.ts), so twice that time without activity indicates a fault.
    */
   readonly watchMs: number;
-  /** A sweep a 30 s: after ten that fail for no reason outside, or none that ends, nothing is cared for. */
+  /** Resyncs run every 30 s. The default allows ten to hang, or to fail without an external cause. */
   readonly sweepMs: number;
 }
 
 export const LIMITS: Limits = { watchMs: 180_000, sweepMs: 300_000 };
-/** Sweeps that are younger prove that the API server answers: then a silent watch is dead, not waiting. */
+/** A resync this recent shows that the API server is available, so an inactive watch must be broken. */
 const FRESH_SWEEP_MS = 90_000;
 
 /**
- * What is wrong with the controller that a new process might mend. An API server that is away, and rights
- * that are gone (403), are waited for: a restart brings back neither, and its back-off would be five minutes
- * lost afterwards. While the API server is away the watches are not to blame.
+ * Reports only problems that a restart might fix. An API server outage or missing permissions (403) do not
+ * count, because the restart backoff would then delay recovery by up to five minutes. Watches are not checked
+ * during an outage.
  */
 export function controllerTroubles({ watches, sweeps }: ControllerFacts, limits: Limits = LIMITS): Troubles {
   const { doneAgeMs, endedAgeMs, blamelessAgeMs } = sweeps;
@@ -55,47 +52,46 @@ export function controllerTroubles({ watches, sweeps }: ControllerFacts, limits:
 }
 
 export interface AdmissionFacts {
-  /** Of a request to the process' own HTTPS port; undefined = no answer in time. */
+  /** The HTTP status from the process's own webhook port. Absent if the request failed or timed out. */
   readonly status?: number;
-  /** PEM of what it serves. */
+  /** The serving certificate, as PEM. */
   readonly certificate: string;
   readonly draining: boolean;
   readonly now: Date;
 }
 
-/** Longer than Pepr takes to read its store, by far. */
+/** Much longer than Pepr needs to read its store. */
 const STORE_MS = 60_000;
 
 /**
- * Pepr's port answers 404 until it has read its store, which it asks for once: if nobody answered right then
- * (apiServerAnswers.ts saw an answer a moment before) only a new process asks again.
+ * Pepr responds with 404 until it has read its store, which it requests only once. If the API server failed
+ * just after `waitForApiServer` returned, only a restart repeats the request.
  */
 export function storeTroubles({
   status,
   servedMs,
 }: {
   readonly status?: number;
-  /** Since the port was opened. */
+  /** The time since the port was opened. */
   readonly servedMs: number;
 }): Troubles {
   if (status !== 404 || servedMs <= STORE_MS) return [];
   return [`Pepr has not read its store for ${seconds(servedMs)}`];
 }
 
-/** Why the API server should not be sent here. */
 export function admissionTroubles({ status, certificate, draining, now }: AdmissionFacts): Troubles {
   if (draining) return ["going down"];
   if (status === undefined) return ["the webhooks' port does not answer"];
   const ends = endOf(certificate);
   return [
-    // 404 until Pepr has read its store: the webhooks' paths are not there before.
+    // Pepr registers the webhook paths only after reading its store, and responds with 404 until then.
     ...(status === 200 ? [] : [`the webhooks' port answers ${status}`]),
     ...(ends === undefined ? ["the webhooks' certificate cannot be read"] : []),
     ...(ends !== undefined && ends <= now ? [`the webhooks' certificate ended ${ends.toISOString()}`] : []),
   ];
 }
 
-/** End of a certificate in PEM; undefined when it cannot be read. */
+/** Returns undefined if the certificate cannot be parsed. */
 export function endOf(pem: string): Date | undefined {
   try {
     return new Date(new X509Certificate(pem).validTo);

@@ -1,7 +1,7 @@
 /**
- * One port, in clear, for everybody who asks how this process is: /healthz (liveness), /readyz (readiness),
- * /metrics (Prometheus). Not Pepr's: its /healthz is always OK, its metrics take no labels and are partly
- * dead (pepr.md, HTTPS server), and a probe through the webhooks' certificate says nothing of a watch.
+ * Serves /healthz (liveness), /readyz (readiness) and /metrics over plain HTTP. Pepr's endpoints are not
+ * used: its /healthz always succeeds, its metrics have no labels and are partly broken (pepr.md, HTTPS
+ * server), and probing the webhook port reveals nothing about the watches.
  */
 import { createServer, type Server, type ServerResponse } from "node:http";
 import { Registry, collectDefaultMetrics } from "prom-client";
@@ -22,27 +22,26 @@ export class Monitor {
     this.registries.push(registry);
   }
 
-  /** Its metrics are exposed too; no two registries may have one of the same name. */
+  /** Metric names must be unique across all registries. */
   expose(registry: Registry): void {
     this.registries.push(registry);
   }
 
-  /** Fails the liveness probe: a new process would help. */
+  /** Use this only for problems that a restart would fix. */
   live(check: Check): void {
     this.checks.push({ path: "/healthz", check });
   }
 
-  /** Fails the readiness probe. */
   ready(check: Check): void {
     this.checks.push({ path: "/readyz", check });
   }
 
-  /** What /metrics says. */
+  /** Returns the body of /metrics. */
   metrics(): Promise<string> {
     return Registry.merge(this.registries).metrics();
   }
 
-  /** A port that is taken costs the probes, which is told; never the process. */
+  /** An error, such as a port in use, is passed to `onError` and never crashes the process. */
   listen(port: number, failed: (error: Error) => void): Server {
     const server = createServer((request, response) => {
       this.answer(request.url?.split("?")[0] ?? "", response).catch((error: unknown) =>

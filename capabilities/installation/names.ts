@@ -1,10 +1,10 @@
-/** Names of the installation, as `pepr build` makes them (pepr.md, Manifests): Pepr knows no others. */
+/** The installation's object names, which are fixed by `pepr build` (pepr.md, Manifests). */
 import { CONTROLLER } from "../../api/kinds/names";
 
 export const NAMESPACE = CONTROLLER.namespace;
 export const MODULE = "pepr-porpoise";
-/** Key and certificate of the webhooks; mounted by the admission pods. */
+/** Mounted by the admission pods. */
 export const TLS_SECRET = `${MODULE}-tls`;
-/** The name by which the API server calls them. */
+/** The host name by which the API server calls the webhooks. */
 export const SERVICE_NAME = `${MODULE}.${NAMESPACE}.svc`;
 export const WEBHOOK_KINDS = ["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"] as const;

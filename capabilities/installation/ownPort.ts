@@ -1,13 +1,13 @@
-/** The process asks its own webhooks' port, as the API server would. */
+/** Probes this process's own webhook port. */
 import https from "node:https";
 import type { AddressInfo } from "node:net";
 import type { Serving } from "./serving";
 
 const PATIENCE_MS = 2_000;
-/** Kept: a probe every few seconds need not shake hands each time. Its certificate is looked at by itself. */
+/** Keep-alive avoids a TLS handshake on every probe. The certificate is checked separately. */
 const agent = new https.Agent({ keepAlive: true, maxSockets: 1, rejectUnauthorized: false });
 
-/** HTTP status of GET /healthz on the server's own port; undefined = no answer in time. */
+/** Returns the HTTP status of GET /healthz, or undefined if the request fails or times out. */
 export function askOwnPort({ server }: Serving): Promise<number | undefined> {
   const address = server.address() as AddressInfo | null;
   if (address === null) return Promise.resolve(undefined);

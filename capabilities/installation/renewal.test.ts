@@ -1,4 +1,4 @@
-/** A renewal from beginning to end: at no moment may a pod serve what the API server does not trust. */
+/** Tests complete renewals. A pod must never serve a certificate that the API server does not trust. */
 import { X509Certificate } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
 import type { KubeObject, Ref } from "../../kube/objects";
@@ -17,13 +17,13 @@ interface Configuration extends KubeObject {
   }[];
 }
 
-/** What the API server has stored, and every leaf that a pod may still serve. */
+/** Holds the API server's objects, and every leaf that a pod may still serve. */
 class Installed {
   readonly objects = new Map<string, KubeObject>();
   readonly leaves = new Set<string>();
   readonly log: string[] = [];
   refuse?: string;
-  /** Nobody is answered before an installation is complete. */
+  /** The invariant applies only once the installation is complete. */
   isComplete = true;
   nowMs = Date.parse("2026-11-21T12:00:00Z");
   paused = 0;
@@ -50,7 +50,7 @@ class Installed {
     });
   }
 
-  /** The invariant. */
+  /** Asserts that every webhook trusts every leaf. */
   private check(): void {
     for (const bundle of this.isComplete ? this.bundles() : []) {
       const trusted = (bundle.match(/-----BEGIN[\s\S]+?-----END CERTIFICATE-----/g) ?? []).map(
@@ -110,10 +110,10 @@ beforeEach(() => {
   });
 });
 
-test("a certificate near its end: both CAs first, then the leaf, a day later the old CA goes", async () => {
+test("renews by trusting both CAs, storing the leaf, and dropping the old CA a day later", async () => {
   const old = await makePair(new Date(installed.nowMs - 61 * DAY_MS));
   installed.install(old.authority);
-  installed.store(old.leaf.certificate); // As `pepr build` makes it: no ca.crt.
+  installed.store(old.leaf.certificate); // `pepr build` stores no ca.crt.
   expect(await certificates.check()).toBe(false);
   expect(installed.paused).toBe(1);
   expect(installed.leaves.size).toBe(2);
@@ -126,7 +126,7 @@ test("a certificate near its end: both CAs first, then the leaf, a day later the
     new Set([2]),
   );
   installed.nowMs += 1.1 * DAY_MS;
-  installed.leaves.delete(old.leaf.certificate); // The kubelet has brought the new one everywhere.
+  installed.leaves.delete(old.leaf.certificate); // The kubelet has updated every pod.
   await certificates.check();
   expect(new Set(installed.bundles().map((bundle) => bundle.split("BEGIN").length - 1))).toEqual(
     new Set([1]),
@@ -135,7 +135,7 @@ test("a certificate near its end: both CAs first, then the leaf, a day later the
   expect(installed.log.join("\n")).not.toContain("PRIVATE KEY");
 });
 
-test("a controller that dies between the steps leaves nothing untrusted, and the next one ends it", async () => {
+test("keeps every leaf trusted when a renewal is interrupted, and completes it later", async () => {
   const old = await makePair(new Date(installed.nowMs - 61 * DAY_MS));
   installed.install(old.authority);
   installed.store(old.leaf.certificate, old.authority);
@@ -150,7 +150,7 @@ test("a controller that dies between the steps leaves nothing untrusted, and the
   expect(await certificates.check()).toBe(true);
 });
 
-test("a new installation: the Secret first, the webhooks trust it when they come", async () => {
+test("creates the Secret first in a new installation, and sets the CA bundle once the webhooks exist", async () => {
   installed.isComplete = false;
   expect(await certificates.check()).toBe(false);
   expect(installed.paused).toBe(0);

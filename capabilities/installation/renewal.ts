@@ -1,6 +1,6 @@
 /**
- * Keeps the webhooks' certificate good for ever; run by the controller, of which there is one. In its own
- * name (field manager), so that neither a release nor `kubectl apply` takes back what it wrote.
+ * Renews the webhook certificate. It runs in the single controller and uses its own field manager, so that
+ * neither an upgrade nor `kubectl apply` reverts its changes.
  */
 import { isIP } from "node:net";
 import type { Right } from "../../api/kinds/rights";
@@ -16,12 +16,10 @@ import type { Kube } from "../../kube/port";
 import { errorText } from "../../api/kinds/errorText";
 
 export const FIELD_MANAGER = "porpoise-certificates";
-/**
- * Every API server has heard of a change of the webhooks after this long; it takes a fraction of a second.
- */
+/** The time allowed for every API server to see a new caBundle, which normally takes under a second. */
 const SETTLE_MS = 10_000;
 const LOOK_MS = 60_000;
-/** While an installation is under way, or something could not be done. */
+/** Used during an installation and after a failure. */
 const RETRY_MS = 5_000;
 
 export const RENEWAL_RIGHTS: readonly Right[] = [
@@ -49,12 +47,12 @@ interface WebhookConfiguration extends KubeObject {
 }
 
 export interface Ports {
-  /** Applies as FIELD_MANAGER. */
+  /** Must apply as CERTIFICATE_FIELD_MANAGER. */
   readonly kube: Pick<Kube, "get" | "apply">;
   readonly log: Log;
   readonly now: () => Date;
   readonly pause: (ms: number) => Promise<void>;
-  /** Told of the stored certificate's end, and of each renewal. */
+  /** Receives the stored certificate's expiry, and each renewal. */
   readonly told: (event: { readonly ends?: Date; readonly renewed?: true }) => void;
 }
 
@@ -64,7 +62,7 @@ export class WebhookCertificates {
 
   constructor(private readonly ports: Ports) {}
 
-  /** Looks now and from now on. */
+  /** Checks immediately, and then periodically. */
   start(): void {
     void this.look();
   }
@@ -74,10 +72,7 @@ export class WebhookCertificates {
     clearTimeout(this.timer);
   }
 
-  /**
-   * Looks, and does what is to be done next. @returns true when all is well, so that a later look is soon
-   * enough.
-   */
+  /** Performs the next step. Returns true if nothing was needed and both webhook configurations exist. */
   async check(): Promise<boolean> {
     const { kube, now, log, told } = this.ports;
     const [secret, ...found] = await Promise.all([
@@ -121,7 +116,7 @@ export class WebhookCertificates {
     const { kube, log, now, pause, told } = this.ports;
     const { leaf, authority } = await makePair(now(), hostsOf(configurations));
     await this.trust(configurations, bundleOf([authority, ...trusted]));
-    // Nobody serves a certificate yet: nothing to wait for.
+    // No wait is needed if no certificate is being served yet.
     if (secret && configurations.length > 0) await pause(SETTLE_MS);
     await kube.apply(secretOf(leaf, authority, secret?.type));
     const ends = endOf(leaf.certificate);
@@ -143,7 +138,7 @@ export class WebhookCertificates {
   }
 }
 
-/** A leaf and the CA that signed it and nothing else: its key is gone when this returns. */
+/** Creates a leaf and a single-use CA, whose key is discarded. */
 export async function makePair(
   now: Date,
   hosts: readonly string[] = [SERVICE_NAME],
@@ -174,7 +169,7 @@ function secretOf({ certificate, key }: KeyPair, authority: string, type = "kube
   } as KubeObject;
 }
 
-/** The Service, and whatever a webhook names instead of it. */
+/** Returns the Service's host name, and the hosts of any webhooks that use a URL instead. */
 function hostsOf(configurations: readonly WebhookConfiguration[]): string[] {
   const urls = configurations.flatMap(({ webhooks = [] }) =>
     webhooks.flatMap(({ clientConfig: { url } }) => (url === undefined ? [] : [new URL(url).hostname])),

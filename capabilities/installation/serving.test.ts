@@ -1,7 +1,4 @@
-/**
- * A real HTTPS server under clients that connect without a pause, while its files change and while it goes
- * down.
- */
+/** Tests a real HTTPS server under continuous load, while its certificate changes and while it shuts down. */
 import { mkdtempSync, rmSync, symlinkSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import https from "node:https";
 import type { AddressInfo } from "node:net";
@@ -22,7 +19,7 @@ let serving: Serving;
 let told: string[] = [];
 let port: number;
 
-/** As the kubelet does it: a new directory, then the link is swapped. */
+/** Imitates the kubelet: writes a new directory, and then swaps the symlink. */
 function mount({ leaf }: Pair): void {
   const version = join(directory, `..${++generation}`);
   mkdirSync(version);
@@ -32,7 +29,7 @@ function mount({ leaf }: Pair): void {
   renameSync(join(directory, "..next"), join(directory, "..data"));
 }
 
-/** One file of the two, at once. */
+/** Atomically replaces only one of the two files. */
 function put(name: string, text: string): void {
   writeFileSync(join(directory, "half"), text);
   renameSync(join(directory, "half"), join(directory, "..data", name));
@@ -69,7 +66,7 @@ interface Answer {
   readonly kept: boolean;
 }
 
-/** One request; a new connection each time, unless `agent` keeps them. */
+/** Uses a new connection unless `agent` keeps one alive. */
 function ask(agent?: https.Agent): Promise<Answer> {
   const ca = pairs.map(({ authority }) => authority);
   return new Promise((resolve, reject) => {
@@ -84,7 +81,7 @@ function ask(agent?: https.Agent): Promise<Answer> {
   });
 }
 
-/** Asks over and over until `end` says so. */
+/** Sends requests until `end` returns true. */
 async function load(
   end: () => boolean,
 ): Promise<{ readonly answers: Answer[]; readonly failures: string[] }> {
@@ -105,7 +102,7 @@ const until = async (what: () => boolean) => {
   expect(what()).toBe(true);
 };
 
-test("renewed files are served at once, and no handshake fails meanwhile", async () => {
+test("serves a renewed certificate without failing any handshake", async () => {
   let over = false;
   const running = load(() => over);
   const [before, after] = pairs.map(({ leaf }) => leaf.certificate.trim()) as [string, string];
@@ -123,7 +120,7 @@ test("renewed files are served at once, and no handshake fails meanwhile", async
   expect(told).toEqual(["renewed", "renewed", "renewed"]);
 });
 
-test("files of two generations, or none that one can serve: the old certificate goes on, told once", async () => {
+test("keeps the old certificate and reports one error while the key does not match", async () => {
   put("tls.crt", pairs[1].leaf.certificate);
   await until(() => told.length > 0);
   await new Promise((more) => setTimeout(more, 100));
@@ -134,7 +131,7 @@ test("files of two generations, or none that one can serve: the old certificate 
   expect((await ask()).certificate.trim()).toBe(pairs[1].leaf.certificate.trim());
 });
 
-test("told to go, it answers on, lets go of its connections, and then closes", async () => {
+test("keeps responding without keep-alive while draining, and then closes", async () => {
   const agent = new https.Agent({ keepAlive: true });
   expect(await ask(agent)).toMatchObject({ kept: true });
   let closed = false;
@@ -142,7 +139,7 @@ test("told to go, it answers on, lets go of its connections, and then closes", a
   serving.server.close(() => (closed = true));
   expect(serving.draining()).toBe(true);
   expect(await ask(agent)).toMatchObject({ kept: false });
-  // New connections come until the Service has forgotten the pod.
+  // New connections arrive until the pod has left the Service.
   const { answers, failures } = await load(() => performance.now() - startMs > 1_000);
   expect(failures).toEqual([]);
   expect(answers.length).toBeGreaterThan(5);

@@ -1,11 +1,11 @@
 /**
- * What Pepr's HTTPS server lacks (pepr.md, HTTPS server), put on as it is made (runtime-patches.ts):
+ * Extends Pepr's HTTPS server (pepr.md, HTTPS server) when it is created (runtime-patches.ts):
  *
- * - Idle connections stay 90 s: Node's 5 s are shorter than the API server's, which made sporadic EOFs.
- * - A renewed certificate is served as soon as the kubelet has brought its files. Pepr reads them once.
- * - A pod that is told to go answers on for a while: the API server goes on sending until the Service no
- *   longer names it. Pepr closes the port at SIGTERM, and each write of our objects that still comes is
- *   refused.
+ * - Idle connections stay open for 90 s. Node's 5 s is shorter than the API server's timeout, which caused
+ * sporadic EOF errors.
+ * - A renewed certificate is served as soon as the kubelet updates the files. Pepr reads them only once.
+ * - A terminating pod keeps responding until it has left the Service. Pepr closes the port on SIGTERM, which
+ * would fail the admission requests that still arrive.
  */
 import { readFileSync } from "node:fs";
 import type { Server, ServerOptions } from "node:https";
@@ -18,7 +18,7 @@ export interface Files {
   readonly key: string;
 }
 
-/** As Pepr finds them. */
+/** Uses the same variables and defaults as Pepr. */
 export function filesOf(environment: Readonly<Record<string, string | undefined>>): Files {
   return {
     certificate: environment["SSL_CERT_PATH"] ?? "/etc/certs/tls.crt",
@@ -26,38 +26,38 @@ export function filesOf(environment: Readonly<Record<string, string | undefined>
   };
 }
 
-/** PORPOISE_WEBHOOK_PORT, else Pepr's own: where the API server's requests are taken. */
+/** Defaults to Pepr's port. */
 export const webhookPort = (environment: Readonly<Record<string, string | undefined>>): number =>
   Number(environment["PORPOISE_WEBHOOK_PORT"] ?? 3000);
 
 export interface ServingOptions {
   readonly files: Files;
   /**
-   * How often the files are looked at: the kubelet swaps a link, which file watches miss on some file
+   * The poll interval for the files. The kubelet swaps a symlink, which file watches miss on some file
    * systems.
    */
   readonly lookMs: number;
-  /** From SIGTERM until no new connection is taken. */
+  /** The time from SIGTERM until new connections are refused. */
   readonly drainMs: number;
-  /** Told of each certificate that is served from now on, and of files that cannot be served. */
+  /** Receives each newly loaded certificate, or the error that prevents loading it. */
   readonly told: (event: { readonly certificate: string } | { readonly error: string }) => void;
 }
 
-/** A second or two is what Services need to forget a pod that goes; sandboxes under load take longer. */
+/** A Service normally drops a terminating pod within two seconds, but a loaded sandbox takes longer. */
 export const DRAIN_MS = 8_000;
 export const LOOK_MS = 5_000;
-/** A request takes the webhooks' time limit at most (10 s). */
+/** No request outlasts the webhook timeout of 10 s. */
 const LAST_ANSWERS_MS = 10_000;
 
-/** What the monitor asks about the server. */
+/** The server state that the health checks read. */
 export interface Serving {
   readonly server: Server;
-  /** PEM of what is served now. */
+  /** Returns the current serving certificate, as PEM. */
   certificate(): string;
   draining(): boolean;
 }
 
-/** Improves `server`, which was made with `made`. */
+/** `serverOptions` are the options that `server` was created with. */
 export function improve(server: Server, made: ServerOptions, options: ServingOptions): Serving {
   server.keepAliveTimeout = 90_000;
   server.headersTimeout = 95_000;
@@ -72,8 +72,7 @@ function followFiles(server: Server, made: ServerOptions, { files, lookMs, told 
     try {
       const found = { cert: readFileSync(files.certificate, "utf8"), key: readFileSync(files.key, "utf8") };
       if (found.cert === served.cert && found.key === served.key) return;
-      // The two files may be of two generations in this very moment: then this throws, and the next look is
-      // right.
+      // This throws if the Secret changed between the two reads. The next poll then succeeds.
       createSecureContext(found);
       server.setSecureContext(found);
       served = found;
@@ -90,7 +89,7 @@ function followFiles(server: Server, made: ServerOptions, { files, lookMs, told 
   return () => served.cert;
 }
 
-/** The first close() of a listening server waits `drainMs`; answers in that time end their connections. */
+/** Delays the first close() by `drainMs`. Responses during that time close their connections. */
 function drainFirst(server: Server, drainMs: number): () => boolean {
   const close = server.close.bind(server);
   let draining = false;
@@ -98,7 +97,7 @@ function drainFirst(server: Server, drainMs: number): () => boolean {
     if (draining) response.shouldKeepAlive = false;
   });
   server.close = (callback) => {
-    if (!server.listening) return close(callback); // Pepr's second try at a port that is taken.
+    if (!server.listening) return close(callback); // Pepr is retrying a port that is in use.
     if (draining) return server;
     draining = true;
     setTimeout(() => {

@@ -1,6 +1,6 @@
 /**
- * What the pods may do in Kubernetes: label themselves, publish the two slices, tell events. Nothing else.
- * Pure.
+ * The RBAC objects of a cluster's pods, which allow them to label pods, publish EndpointSlices and record
+ * events.
  */
 import type { V1Role, V1RoleBinding, V1ServiceAccount } from "@kubernetes/client-node";
 import { clusterLabels } from "../../api/kinds/labels";
@@ -12,7 +12,7 @@ import { ownerOf, type Built, type KubeObject, type Metadata } from "../../kube/
 const RBAC = "rbac.authorization.k8s.io/v1";
 const SLICES = { apiVersion: "discovery.k8s.io/v1", kinds: ["EndpointSlice"] } as const;
 
-/** To make them, and what they give: Kubernetes lets nobody grant more than they have. */
+/** Includes the permissions that the Role grants, because Kubernetes prevents privilege escalation. */
 export const ACCESS: readonly Right[] = [
   {
     apiVersion: "v1",
@@ -52,16 +52,16 @@ export const ACCESS: readonly Right[] = [
 ];
 
 export interface AccessInput {
-  /** Names of all that exist or are wanted. */
+  /** The names of all existing and desired members. */
   readonly instances: readonly string[];
   readonly pools?: readonly string[];
-  /** Services have a slice for each family of addresses. */
+  /** Dual-stack Services have one EndpointSlice per IP family. */
   readonly bothFamilies?: boolean;
-  /** ServiceAccounts of the user's that pods run under. */
+  /** User-supplied ServiceAccounts that the pods run under. */
   readonly accounts?: readonly string[];
 }
 
-/** ServiceAccount, Role and RoleBinding `<c>`. */
+/** Returns the ServiceAccount, Role and RoleBinding named `<c>`. */
 export function access(place: ClusterPlace, input: AccessInput): KubeObject[] {
   const { instances, pools = [], accounts = [], bothFamilies = false } = input;
   const { name: c, namespace } = place;
@@ -90,18 +90,18 @@ export function access(place: ClusterPlace, input: AccessInput): KubeObject[] {
         apiGroups: ["discovery.k8s.io"],
         resources: ["endpointslices"],
         resourceNames: [...slices, ...(bothFamilies ? slices.map(names.secondSlice) : [])],
-        // Delete: OwnerReferencesPermissionEnforcement asks for it of who gives an object its owner back.
+        // OwnerReferencesPermissionEnforcement requires delete in order to restore an owner reference.
         verbs: ["get", "update", "patch", "delete"],
       },
-      // RBAC cannot limit a create by name. Restricted: on OpenShift, for the addresses of pods
-      // (docs/adr/0010).
+      // RBAC cannot restrict create by name. OpenShift requires the "restricted" subresource for pod
+      // addresses (docs/adr/0010).
       {
         apiGroups: ["discovery.k8s.io"],
         resources: ["endpointslices", "endpointslices/restricted"],
         verbs: ["create"],
       },
       { apiGroups: ["", "events.k8s.io"], resources: ["events"], verbs: ["create", "patch"] },
-      // Events are told about the cluster's own object, which they name by its UID.
+      // Events refer to the MySQLCluster by UID, which the agents must read.
       { apiGroups: ["porpoise.dev"], resources: ["mysqlclusters"], resourceNames: [c], verbs: ["get"] },
     ],
   };

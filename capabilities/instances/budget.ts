@@ -1,4 +1,4 @@
-/** Keeps an election quorum through drains (docs/adr/0006). Pure. */
+/** The PodDisruptionBudget that preserves quorum during node drains (docs/adr/0006). */
 import type { V1PodDisruptionBudget } from "@kubernetes/client-node";
 import { LABEL, clusterLabels } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
@@ -8,15 +8,14 @@ import { ownerOf, type Built } from "../../kube/objects";
 export type DisruptionBudget = Built<V1PodDisruptionBudget>;
 
 export interface BudgetInput {
-  /** All that may have a vote: those that are wanted, and those on their way out. */
+  /** Includes voters that are being removed. */
   readonly voters: number;
-  /** 0: none of them may be drained. */
+  /** 0 blocks every eviction. */
   readonly maxUnavailable: number;
-  /** Read replicas, on whom no quorum rests. */
+  /** Read replica pools, which are excluded because they do not count towards quorum. */
   readonly pools?: readonly string[];
 }
 
-/** The cluster's budget. */
 export function disruptionBudget(
   { cluster, name, namespace }: ClusterPlace,
   { voters, maxUnavailable, pools = [] }: BudgetInput,
@@ -33,15 +32,18 @@ export function disruptionBudget(
       ownerReferences: [ownerOf(cluster)],
     },
     spec: {
-      // Not maxUnavailable: Kubernetes adds up the StatefulSets of the pods that exist, and one whose pod is
-      // missing (quota, a refused pod, the moment before it is made anew) would count as not wanted.
+      // maxUnavailable would be unsafe. Kubernetes derives the expected count from the StatefulSets of
+      // existing pods, so a missing pod (rejected, or about to be recreated) would not count as unavailable.
       minAvailable: staying(voters, maxUnavailable),
       selector: { matchLabels, ...(pools.length > 0 && others) },
     },
   };
 }
 
-/** Below 3 voters all may go, or nothing could ever be drained; whoever writes 0 wants just that. */
+/**
+ * With fewer than three voters, all can be evicted, or no node could be drained. An explicit 0 overrides
+ * this.
+ */
 function staying(voters: number, maxUnavailable: number): number {
   if (maxUnavailable === 0) return voters;
   return voters < 3 ? 0 : Math.max(0, voters - maxUnavailable);

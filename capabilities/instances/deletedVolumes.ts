@@ -1,7 +1,6 @@
 /**
- * Volumes that somebody has deleted under a running instance (`kubectl delete pvc`, a GitOps tool that
- * prunes). Kubernetes keeps them until their pod ends, and takes no deletion back: who notices nothing loses
- * the data at the next restart.
+ * Detects volumes that were deleted while in use, by `kubectl delete pvc` or by GitOps pruning. Kubernetes
+ * keeps them until the pod terminates and cannot undo the deletion, so the next restart would lose the data.
  */
 import { LABEL } from "../../api/kinds/labels";
 import type { SpecMember } from "../../api/kinds/members";
@@ -13,17 +12,14 @@ import { findPod } from "./observe";
 
 const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
 
-/**
- * The cluster's claims. They are listed after the pods: so a pod is never held against the volume of its
- * predecessor.
- */
+/** Call this after listing the pods, so that a pod is never compared with its predecessor's volume. */
 export function listClaims({ kube, namespace, name }: NamedCluster): Promise<KubeObject[]> {
   return kube.list<KubeObject>({ ...CLAIM, namespace, labels: { [LABEL.cluster]: name } });
 }
 
 type NamedCluster = Pick<Context, "kube" | "namespace" | "name">;
 
-/** Names of the instances whose pod runs on such a volume; none where no volume was ever claimed. */
+/** Returns an empty set for emptyDir storage. */
 export async function deletedVolumes(
   { kube, namespace, cluster }: Pick<Context, "kube" | "namespace" | "cluster">,
   members: readonly SpecMember[],
@@ -35,8 +31,8 @@ export async function deletedVolumes(
     if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return false;
     const name = names.dataVolume(member.name);
     const listed = claims.find(({ metadata }) => metadata.name === name);
-    // One that was restored may lack the label; one whose finalizer was taken away by hand is gone, and its
-    // pod runs on.
+    // A restored claim may lack the label. A claim whose finalizer was removed manually is gone although its
+    // pod still runs.
     const claim = listed ?? (await kube.get<KubeObject>({ ...CLAIM, namespace, name }));
     return claim === undefined || claim.metadata.deletionTimestamp !== undefined;
   };

@@ -20,7 +20,7 @@ const bin = { name: "bin", mountPath: "/porpoise" };
 interface Case {
   readonly what: string;
   readonly recipe: Omit<PodRecipe, "graceSeconds">;
-  /** Of the pod's spec, and of its one container. */
+  /** The expected fields of the pod spec and of its only container. */
   readonly pod?: object;
   readonly main?: object;
   readonly absent?: readonly string[];
@@ -96,7 +96,7 @@ test.each<Case>([
   expect(Object.keys(spec ?? {}).filter((field) => absent.includes(field))).toEqual([]);
 });
 
-describe("where no image has our programs", () => {
+describe("without a Porpoise image", () => {
   const digest = "ab".repeat(32);
   const packages = (["agent", "backup"] as const).map((name) => ({ name, digest, pieces: 1 }));
   const imageless = { ...settings, packages };
@@ -105,7 +105,7 @@ describe("where no image has our programs", () => {
   const sources = (name: string) => [{ configMap: { name: `porpoise-${name}-abababababababab` } }];
   const program = { bundle: "backup.js", words: ["list"] };
 
-  test("those of MySQL's pod come with a Node.js from ConfigMaps, whose digest the pod names", () => {
+  test("gives a MySQL pod Node.js and its bundles, from ConfigMaps identified by digest", () => {
     const spec = specOf({ cluster, container: { ...beside, program: { bundle: "supervisor.js" } } });
     expect(spec?.containers[0]).toMatchObject({
       image: "localhost/porpoise/mysql:9.7",
@@ -118,7 +118,7 @@ describe("where no image has our programs", () => {
     expect(spec?.volumes).toContainEqual({ name: "packages", projected: { sources: sources("agent") } });
   });
 
-  test("one that needs Node.js alone runs on that image", () => {
+  test("uses the Node.js image for a container that needs nothing else", () => {
     const spec = specOf({ cluster, container: { ...container, program } });
     expect(spec?.containers[0]).toMatchObject({
       image: "docker.io/library/node:24-slim",
@@ -129,7 +129,7 @@ describe("where no image has our programs", () => {
   });
 });
 
-test("a label of ours is not the user's to set", () => {
+test("does not let a user override Porpoise's labels", () => {
   const { metadata } = buildPod({
     settings,
     metadata: { labels: { part: "ours" }, annotations: { note: "ours" } },
@@ -138,7 +138,7 @@ test("a label of ours is not the user's to set", () => {
   expect(metadata).toEqual({ labels: { part: "ours", team: "retail" }, annotations: { note: "ours" } });
 });
 
-describe("around a program of somebody else's", () => {
+describe("a third-party container", () => {
   const recipe = {
     ...{ name: "proxy", image: "haproxy:3.2", args: ["-f", "/own/haproxy.cfg"], env: [] },
     ...{ resources: {}, volumes: container.volumes, ports: [{ containerPort: 3306 }] },
@@ -147,7 +147,7 @@ describe("around a program of somebody else's", () => {
     buildPod({ settings, metadata: {}, recipe: { graceSeconds: 10, cluster, container: recipe, ...more } })
       .spec;
 
-  test("it runs by its image's own command, as safe as ours, and needs nothing of ours", () => {
+  test("uses its image's entrypoint, with the restricted security context and no bundle", () => {
     expect(specOf({})).toEqual({
       ...{ enableServiceLinks: false, securityContext: podSecurity, terminationGracePeriodSeconds: 10 },
       imagePullSecrets: [{ name: "registry" }],
@@ -162,7 +162,7 @@ describe("around a program of somebody else's", () => {
     });
   });
 
-  test("or next to a program of ours", () => {
+  test("can run alongside a Porpoise container", () => {
     const exporter = { ...recipe, name: "exporter", volumes: [], command: ["/bin/exporter"] };
     const spec = specOf({ container: beside, beside: [exporter] });
     expect(spec?.containers.map(({ name, command }) => [name, command?.[0]])).toEqual([

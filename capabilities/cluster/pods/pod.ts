@@ -1,6 +1,6 @@
 /**
- * Every pod of a cluster is made here: its members', its Jobs', its Deployments'. Who wants one says what is
- * special about it. Pure.
+ * Builds every pod of a cluster, for members, Jobs and Deployments. Callers describe only what is specific to
+ * theirs.
  */
 import type {
   V1Affinity,
@@ -19,7 +19,7 @@ import { deliver, type Program } from "./programs";
 import { hardened, podSecurity } from "./security";
 import type { PodVolumes } from "./volumes";
 
-/** Kubernetes' settings of a pod that its user may decide. */
+/** The pod settings that a user can specify. */
 export type PodOptions = Partial<
   Pick<
     Cluster["spec"]["pod"],
@@ -34,10 +34,7 @@ export type PodOptions = Partial<
 > &
   Additions;
 
-/**
- * Of a pod that works for a cluster: it runs where and as the members may, unless something else is said of
- * it.
- */
+/** An auxiliary pod inherits the members' scheduling and security settings, unless it overrides them. */
 export function optionsBeside({ spec }: Cluster, own: PodOptions = {}): PodOptions {
   const { nodeSelector, tolerations, priorityClassName, schedulerName } = spec.pod;
   const { runtimeClassName, dnsConfig, securityContext } = spec.pod;
@@ -45,7 +42,7 @@ export function optionsBeside({ spec }: Cluster, own: PodOptions = {}): PodOptio
   return { ...where, runtimeClassName, dnsConfig, securityContext, ...own };
 }
 
-/** For how many seconds a pod waits for its node to come back before another takes its place. */
+/** Limits how long a pod stays on an unreachable node before it is evicted. */
 export const leavesLostNode = (tolerationSeconds: number): NonNullable<PodOptions["tolerations"]> =>
   ["not-ready", "unreachable"].map((state) => ({
     key: `node.kubernetes.io/${state}`,
@@ -54,7 +51,6 @@ export const leavesLostNode = (tolerationSeconds: number): NonNullable<PodOption
     tolerationSeconds,
   }));
 
-/** A container, whoever's program it runs. */
 interface AnyContainer {
   readonly name: string;
   readonly env: V1EnvVar[];
@@ -62,45 +58,45 @@ interface AnyContainer {
   readonly volumes: readonly PodVolumes[];
   readonly ports?: NonNullable<V1Container["ports"]>;
   readonly probes?: Pick<V1Container, "startupProbe" | "livenessProbe" | "readinessProbe">;
-  /** What Kubernetes does before it ends it, and what it keeps of its last words. */
+  /** The lifecycle hooks and the termination message policy. */
   readonly ending?: Pick<V1Container, "lifecycle" | "terminationMessagePolicy">;
 }
 
-/** It runs a program of ours. */
+/** A container that runs one of Porpoise's bundles. */
 export interface ContainerRecipe extends AnyContainer {
-  /** Whose image it has. */
+  /** Selects the container's image. */
   readonly runsOn: ImagePart;
   readonly program: Program;
 }
 
-/** It runs what its image brings: a proxy, an exporter. */
+/** A container that runs its image's own software, such as a proxy or an exporter. */
 export interface ForeignRecipe extends AnyContainer {
   readonly image: string;
-  /** Absent = the image's own. */
+  /** Defaults to the image's entrypoint. */
   readonly command?: readonly string[];
   readonly args?: readonly string[];
 }
 
-/** What a pod is made of. What all pods have besides is in `specOf`. */
+/** The parts that differ between pods. `buildPodSpec` adds the common ones. */
 export interface PodRecipe {
-  /** It ends by itself, and is not started again. */
+  /** The pod runs to completion and is never restarted. */
   readonly runsOnce?: true;
-  /** It is told the addresses of all Services in its environment. */
+  /** Kubernetes injects the addresses of all Services as environment variables. */
   readonly hasServiceLinks?: true;
   readonly graceSeconds: number;
   readonly account?: Pick<V1PodSpec, "serviceAccountName" | "automountServiceAccountToken">;
-  /** Whose images it runs, pulled as the spec says; absent = it works for none. */
+  /** The cluster whose images and pull settings apply, if the pod belongs to one. */
   readonly cluster?: Cluster;
   readonly affinity?: V1Affinity;
   readonly options?: PodOptions;
   readonly container: ContainerRecipe | ForeignRecipe;
-  /** Others that run next to it. */
+  /** Additional containers. */
   readonly beside?: readonly (ContainerRecipe | ForeignRecipe)[];
 }
 
 export interface PodInput {
   readonly settings: Pick<Settings, "images" | "packages">;
-  /** Ours: a user's label of the same name does not count. */
+  /** Porpoise's labels and annotations, which override the user's. */
   readonly metadata: Pick<KubeObject["metadata"], "labels" | "annotations">;
   readonly recipe: PodRecipe;
 }
@@ -117,8 +113,8 @@ export function buildPod({ settings, metadata, recipe }: PodInput): V1PodTemplat
 }
 
 /**
- * The fields come in the order in which the recipe names them, so that the text of a pod can be compared with
- * that of a former release (golden files).
+ * The fields follow the order of the definition's properties, so that the output can be compared as text with
+ * that of earlier releases (golden files).
  */
 function specOf(recipe: PodRecipe, settings: PodInput["settings"]): V1PodSpec {
   const { account, affinity, cluster, graceSeconds, hasServiceLinks, options = {} } = recipe;
@@ -145,7 +141,6 @@ function specOf(recipe: PodRecipe, settings: PodInput["settings"]): V1PodSpec {
 
 type Contents = Pick<V1PodSpec, "initContainers" | "containers" | "volumes">;
 
-/** The containers with what they need before they start, and their volumes. */
 function contentsOf(recipe: PodRecipe, settings: PodInput["settings"]): Contents {
   const all = [recipe.container, ...(recipe.beside ?? [])].map((one) => ({
     recipe: one,
@@ -163,7 +158,7 @@ function contentsOf(recipe: PodRecipe, settings: PodInput["settings"]): Contents
   };
 }
 
-/** What a container runs, and what it takes to run it. */
+/** A container's image, command and code volumes. */
 interface Running extends Required<Pick<V1Container, "image" | "imagePullPolicy">> {
   readonly started: Pick<V1Container, "command" | "args">;
   readonly folders: readonly PodVolumes[];
@@ -190,7 +185,7 @@ function ours(
   const { image, command, installers, folders } = deliver(program, host);
   return {
     image: image ?? (cluster ? imageOf(runsOn, cluster.spec, images) : images[runsOn]),
-    // The spec's word is about the pods of MySQL, and their image.
+    // `spec.imagePullPolicy` does not apply to containers that run the Porpoise image.
     imagePullPolicy: runsOn === "porpoise" ? "IfNotPresent" : imagePullPolicy,
     ...{ started: { command }, installers, folders },
   };
@@ -205,7 +200,7 @@ const foreign = ({
   started: { ...(command && { command: [...command] }), ...(args && { args: [...args] }) },
 });
 
-/** A variable with what Kubernetes knows of the pod: `status.podIP`. */
+/** Exposes a pod field, such as `status.podIP`, as an environment variable. */
 export const podField = (name: string, fieldPath: string): V1EnvVar => ({
   name,
   valueFrom: { fieldRef: { apiVersion: "v1", fieldPath } },

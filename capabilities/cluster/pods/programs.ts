@@ -1,7 +1,7 @@
 /**
- * How our programs, and the Node.js that runs them, get into a pod: nothing else knows. A container of our
- * own image has them; for any other an init container brings them: out of our image, or out of ConfigMaps
- * with the Node.js of anybody's. Pure.
+ * The only place that knows how Porpoise's bundles and Node.js get into a pod. The Porpoise image contains
+ * them. For any other image, an init container copies them from the Porpoise image, or from ConfigMaps and a
+ * stock Node.js image.
  */
 import type { V1Container, V1ResourceRequirements } from "@kubernetes/client-node";
 import type { ImagePart } from "../../../api/mysql/images";
@@ -19,32 +19,30 @@ import { hardened } from "./security";
 import { readOnly, type PodVolumes } from "./volumes";
 
 export interface Program {
-  /** `supervisor.js` */
+  /** The file to run, such as `supervisor.js`. `words` are its arguments. */
   readonly bundle: string;
   readonly nodeOptions?: readonly string[];
   readonly words?: readonly string[];
-  /** The files that it needs; absent = all that there are. */
+  /** The files to copy. Defaults to all of them. */
   readonly files?: readonly string[];
-  /** Files are put beside those that run (PUT /v1/agent). */
+  /** The directory must be writable, for updates in place (PUT /v1/agent). */
   readonly isRenewed?: true;
 }
 
-/** The container that runs the program. */
+/** The container that runs the bundle. */
 interface ProgramHost extends Pick<Settings, "images" | "packages"> {
   readonly runsOn: ImagePart;
   readonly resources: V1ResourceRequirements;
   readonly imagePullPolicy: string;
 }
 
-/** What the pod gets for it. */
 interface DeliveredProgram {
-  /** Whose image its container has instead of ours. */
+  /** Replaces the Porpoise image. */
   readonly image?: string;
-  /** Starts it in its container. */
   readonly command: string[];
-  /** Run before that one. */
+  /** The init containers. */
   readonly installers: V1Container[];
-  /** Where that one finds it. */
+  /** The volumes that hold the bundle. */
   readonly folders: readonly PodVolumes[];
 }
 
@@ -52,7 +50,7 @@ export function deliver(program: Program, host: ProgramHost): DeliveredProgram {
   const { bundle, nodeOptions = [], words = [], isRenewed } = program;
   const { packages, runsOn, images } = host;
   const isOurs = runsOn === "porpoise";
-  // What has a Node.js of its own needs no copy.
+  // The stock Node.js image needs no copy of Node.js.
   const isThere = isOurs && packages !== undefined;
   const [place, node] = isThere ? [UNPACKED_FOLDER, "node"] : [POD_PATHS.bin, `${POD_PATHS.bin}/node`];
   const command = [node, ...nodeOptions, `${place}/${bundle}`, ...words];
@@ -66,7 +64,7 @@ export function deliver(program: Program, host: ProgramHost): DeliveredProgram {
   const packed = readOnly(packageVolume(own), PACKAGES_FOLDER);
   const unpack = unpackCommand(UNPACKED_FOLDER, own, { withNode: !isOurs });
   const unpacker = installerWith(host, { image: images.node, command: unpack, mounts: packed.mounts });
-  // The program's own container needs no more than what was unpacked.
+  // The main container needs only the unpacked files.
   const folders = [folder, { volumes: packed.volumes, mounts: [] }];
   return { ...(isOurs && { image: images.node }), command, installers: [unpacker], folders };
 }
@@ -94,9 +92,8 @@ const installerWith = (
   { image, command, mounts }: Installer,
 ): V1Container => ({
   ...{ name: "porpoise", image, imagePullPolicy, command },
-  // As much as the container that comes after it: of a node and a quota that takes no more than without it,
-  // what a LimitRange allows the one it allows the other, and a pod whose requests are its limits is
-  // Guaranteed.
+  // Matching the main container's resources costs nothing extra on a node or in a quota, satisfies the same
+  // LimitRange, and preserves the Guaranteed QoS class.
   resources: limited(resources),
   securityContext: hardened,
   volumeMounts: [{ name: "bin", mountPath: UNPACKED_FOLDER }, ...mounts],

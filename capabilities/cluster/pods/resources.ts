@@ -1,9 +1,9 @@
-/** What a container may use, in Kubernetes' words. Pure. */
+/** Builds the resource requests and limits of containers. */
 import type { V1ResourceRequirements } from "@kubernetes/client-node";
 import { canonicalQuantity, exactQuantity } from "../../../api/kinds/quantity";
 import type { Cluster } from "../cluster";
 
-/** Cores: with less, Node.js would take seconds to start and to copy. */
+/** With a lower CPU limit, Node.js takes seconds to start and to copy files. */
 const LEAST_LIMIT = "500m";
 
 interface Chosen {
@@ -11,18 +11,16 @@ interface Chosen {
   readonly limits?: object;
 }
 
-/** Those of the spec. */
 export const resources = ({ spec }: Cluster): V1ResourceRequirements => written(spec.resources);
 
-/** Those that a user writes for a part of the cluster. */
 export const written = ({ requests = {}, limits }: Chosen): V1ResourceRequirements => ({
   requests: texts(requests),
   ...(limits && { limits: texts(limits) }),
 });
 
 /**
- * In Kubernetes' own words: what it stores otherwise than it was applied looks changed, and would be applied
- * for ever.
+ * Kubernetes stores quantities in canonical form. Any other form would look like drift and be reapplied
+ * forever.
  */
 function texts(quantities: object): Record<string, string> {
   const given = Object.entries(quantities as Readonly<Record<string, string | number | undefined>>);
@@ -32,8 +30,8 @@ function texts(quantities: object): Record<string, string> {
 }
 
 /**
- * With a limit of each kind that is requested: a ResourceQuota wants one of every container. Not for mysqld
- * that serves, which is throttled by nobody but its user.
+ * Adds a limit for each request, because a ResourceQuota may require one. Not for a serving mysqld, which
+ * only the user may throttle.
  */
 export function limited({ requests = {}, limits }: V1ResourceRequirements): V1ResourceRequirements {
   const cores = [requests["cpu"] ?? "0", LEAST_LIMIT];
@@ -41,6 +39,6 @@ export function limited({ requests = {}, limits }: V1ResourceRequirements): V1Re
   return { requests, limits: { ...requests, cpu, ...limits } };
 }
 
-/** Those that a user writes for a container beside MySQL's; ours while he writes none. */
+/** Returns the user's resources for an auxiliary container, or the defaults if the user specifies none. */
 export const chosenOr = (ours: V1ResourceRequirements, chosen: Chosen = {}): V1ResourceRequirements =>
   Object.keys({ ...chosen.requests, ...chosen.limits }).length > 0 ? limited(written(chosen)) : ours;

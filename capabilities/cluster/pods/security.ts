@@ -1,9 +1,9 @@
-/** What Pod Security "restricted" asks of a pod, for all of ours. */
+/** Security contexts that satisfy the "restricted" Pod Security level. */
 import type { V1PodSecurityContext, V1SecurityContext } from "@kubernetes/client-node";
 
-/** The user "mysql" of the engine images. */
+/** The "mysql" user in the MySQL images. */
 const MYSQL_UID = 999;
-/** Files of Secrets: for the group alone, which is the pod's fsGroup. */
+/** Secret files are readable through the pod's fsGroup, and not by others. */
 export const SECRET_MODE = 0o440;
 
 export const podSecurity: V1PodSecurityContext = {

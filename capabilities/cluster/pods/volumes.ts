@@ -1,4 +1,4 @@
-/** Volumes of a pod, and where its container finds them. Pure. */
+/** Builds pod volumes together with their mounts. */
 import type { V1EmptyDirVolumeSource, V1Volume, V1VolumeMount } from "@kubernetes/client-node";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { SECRET_MODE } from "./security";
@@ -8,7 +8,6 @@ export interface PodVolumes {
   readonly mounts: readonly V1VolumeMount[];
 }
 
-/** A volume that the container only reads. */
 export const readOnly = (volume: V1Volume, mountPath: string): PodVolumes => ({
   volumes: [volume],
   mounts: [{ name: volume.name, mountPath, readOnly: true }],
@@ -19,13 +18,13 @@ export const writable = (volume: V1Volume, mountPath: string): PodVolumes => ({
   mounts: [{ name: volume.name, mountPath }],
 });
 
-/** The keys of a Secret, or only these, as files. */
+/** Exposes all of the Secret's keys unless `keys` is given. */
 export function secretVolume(name: string, secretName: string, keys?: readonly string[]): V1Volume {
   const items = keys && { items: keys.map((key) => ({ key, path: key })) };
   return { name, secret: { secretName, defaultMode: SECRET_MODE, ...items } };
 }
 
-/** An annotation of the pod, as a file of a volume. */
+/** Exposes a pod annotation as a file in a downward API volume. */
 export const annotationFile = (path: string, annotation: string) => ({
   path,
   fieldRef: { apiVersion: "v1", fieldPath: `metadata.annotations['${annotation}']` },
@@ -34,11 +33,11 @@ export const annotationFile = (path: string, annotation: string) => ({
 export interface DataFolder {
   readonly name: string;
   readonly path: string;
-  /** Absent: the StatefulSet claims it. */
+  /** Absent if the volume comes from the StatefulSet's claim template. */
   readonly volume?: V1Volume;
 }
 
-/** Where a mysqld writes: its data, its socket, and what is temporary. */
+/** Returns the volumes for mysqld's data, socket and temporary files. */
 export function engineFolders(
   { name, path, volume }: DataFolder,
   temporary: V1EmptyDirVolumeSource = {},
