@@ -144,14 +144,12 @@ scenario(
     const exporter = { resources: { requests: { cpu: 1_000 } } };
     await patchSpec(SHOP, { monitoring: { exporter } });
     const says = /^monitoring: waits for its pod shop-exporter-\S+: 0\/\d+ nodes/m;
-    await until("the status says why there is no exporter", changedMs, async () =>
-      says.test(await pending()),
-    );
+    await until("unschedulable exporter reported", changedMs, async () => says.test(await pending()));
     expect((await readCluster(SHOP))?.status?.phase).toBe("Ready");
     expect(await count("mysql_up == 1")).toBe(3);
     const mendedMs = Date.now();
     await patchSpec(SHOP, { monitoring: { exporter: null } });
-    await until("nothing is waited for", mendedMs, async () => (await pending()) === "");
+    await until("status.pending cleared", mendedMs, async () => (await pending()) === "");
   },
 );
 
@@ -164,14 +162,10 @@ scenario("PorpoiseNobodyWrites fires while two members are down and resolves whe
   // Pause the cluster, or the controller would scale them back up immediately.
   await patchSpec(SHOP, { paused: true });
   await kubectl(["-n", NAMESPACE, "scale", ...sets, "--replicas=0"]);
-  await until("nobody writes: PorpoiseNobodyWrites fires", downMs, () => fires("PorpoiseNobodyWrites"));
+  await until("PorpoiseNobodyWrites firing", downMs, () => fires("PorpoiseNobodyWrites"));
   const upMs = Date.now();
   await patchSpec(SHOP, { paused: false });
   await kubectl(["-n", NAMESPACE, "scale", ...sets, "--replicas=1"]);
   await wholeShop();
-  await until(
-    "writes again: PorpoiseNobodyWrites is over",
-    upMs,
-    async () => !(await fires("PorpoiseNobodyWrites")),
-  );
+  await until("PorpoiseNobodyWrites resolved", upMs, async () => !(await fires("PorpoiseNobodyWrites")));
 });

@@ -29,14 +29,18 @@ describe("MySQLOperations under load", () => {
       const planned = Date.now();
       await switchTo(SHOP, first === "shop-0" ? "shop-1" : "shop-0");
       await wholeShop();
-      noteGap("switchover beside operations", writers, planned);
+      noteGap("baseline switchover for operations", writers, planned);
 
       const former = await config();
       await ask("tune", setting({ innodb_ft_server_stopword_table: "app/none" }));
-      const refused = await waitFor("the refusal", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
-        const { phase = "", result = "" } = (await readOperation("tune")).status ?? {};
-        return phase === "Failed" ? { value: result } : phase;
-      });
+      const refused = await waitFor(
+        "the operation to fail",
+        { deadlineMs: WHOLE_MS, everyMs: 500 },
+        async () => {
+          const { phase = "", result = "" } = (await readOperation("tune")).status ?? {};
+          return phase === "Failed" ? { value: result } : phase;
+        },
+      );
       expect(refused).toMatch(/refuses innodb_ft_server_stopword_table: .* Put back: /);
       expect(await config()).toEqual(former);
 

@@ -36,7 +36,7 @@ async function main(): Promise<void> {
   const { host, incident, seed, ...access } = await first;
   const connect: Connect = () => connectTo(access, host, CONNECT_MS);
   const ask = (statement: string): Promise<Record<string, unknown>[]> =>
-    waitFor(`an answer to ${statement.slice(0, 40)}`, { deadlineMs: PRIMARY_MS, everyMs: 200 }, async () => {
+    waitFor(`a response to ${statement.slice(0, 40)}`, { deadlineMs: PRIMARY_MS, everyMs: 200 }, async () => {
       const connection = await connect();
       const [rows] = await connection.query(statement).finally(() => connection.destroy());
       return { value: rows as Record<string, unknown>[] };
@@ -81,7 +81,8 @@ export class Recorders {
     child.stdin?.write(`${JSON.stringify(sent)}\n`);
     const started = new Recorders(child);
     await waitFor("the recording clients", { deadlineMs: 2 * PRIMARY_MS }, () => {
-      if (child.exitCode !== null) throw new Error(`they ended: ${started.errors.slice(0, 500)}`);
+      if (child.exitCode !== null)
+        throw new Error(`the recording clients exited: ${started.errors.slice(0, 500)}`);
       return started.output.startsWith(READY) ? { value: undefined } : "they are not ready";
     });
     return started;
@@ -90,7 +91,8 @@ export class Recorders {
   /** Stops the clients and returns their history. Throws if they hit an unexpected error. */
   async stop(): Promise<Operation[]> {
     this.child.stdin?.end();
-    if ((await this.exit) !== 0) throw new Error(`the recording clients: ${this.errors.slice(0, 500)}`);
+    if ((await this.exit) !== 0)
+      throw new Error(`the recording clients failed: ${this.errors.slice(0, 500)}`);
     return this.output
       .trim()
       .split("\n")

@@ -40,7 +40,7 @@ scenario("memory is increased and decreased in place under load", () =>
       await wholeShop();
       noteGap(row, writers, at);
     };
-    await sized("a limit of memory, in place", "2Gi");
+    await sized("memory limit set in place", "2Gi");
     await sized("more memory, in place", "3Gi");
     await sized("less memory, in place", "2Gi");
     expect(await livesOf(names)).toEqual(before);
@@ -48,6 +48,6 @@ scenario("memory is increased and decreased in place under load", () =>
     const at = Date.now();
     await switchTo(SHOP, names.find((name) => name !== primary) ?? "");
     await wholeShop();
-    noteGap("switchover beside changes of memory", writers, at);
+    noteGap("baseline switchover for memory changes", writers, at);
   }),
 );

@@ -91,7 +91,7 @@ scenario("Router follows the primary through a switchover and a failover", async
 
 scenario("invalid Router configuration is reported, and the proxies keep serving", async () => {
   await patchSpec(SHOP, { proxy: { config: "client_connect_timeot=5" } });
-  await waitFor("the refusal", { deadlineMs: 180_000, everyMs: 1_000 }, async () => {
+  await waitFor("the configuration error", { deadlineMs: 180_000, everyMs: 1_000 }, async () => {
     const { conditions = [], proxy } = (await readCluster(SHOP))?.status ?? {};
     const found = conditions.find(({ type }) => type === "ConfigApplied");
     expect(proxy).toEqual({ instances: 2, ready: 2 });
@@ -104,10 +104,10 @@ scenario("invalid Router configuration is reported, and the proxies keep serving
 scenario("clients reconnect and keep writing when Router is replaced with HAProxy", async () => {
   await underWriters(await through(), async (writers) => {
     await patchSpec(SHOP, { proxy: { type: "haproxy", config: null } });
-    await waitFor("the last Router is gone", { deadlineMs: 300_000, everyMs: 2_000 }, async () => {
+    await waitFor("the last Router pod to be deleted", { deadlineMs: 300_000, everyMs: 2_000 }, async () => {
       const { items } = await readProxies();
       const left = items.filter(({ spec }) => spec.containers.some(({ name }) => name === "router"));
-      return left.length === 0 ? { value: undefined } : `${left.length} pods with one`;
+      return left.length === 0 ? { value: undefined } : `Router pods remaining: ${left.length}`;
     });
     await awaitProxies(2);
     await awaitFront(PROXY);

@@ -73,7 +73,7 @@ describe("reverting a scale-in while its pod and volume are being deleted", () =
             name: names.dataVolume("pair-1"),
           });
           const isGoing = claim === undefined || claim.metadata.deletionTimestamp !== undefined;
-          return isGoing ? { value: undefined } : "nobody has asked for it";
+          return isGoing ? { value: undefined } : "the claim has no deletionTimestamp";
         });
         await scale(PAIR, 2);
         await awaitMembers(PAIR, two);

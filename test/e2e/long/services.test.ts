@@ -133,7 +133,7 @@ async function throughAllDoors(
     client.stdin?.end();
     await ended;
   }
-  if (output === "") throw new Error(`the clients said nothing: ${errors}`);
+  if (output === "") throw new Error(`the clients produced no output: ${errors}`);
   return new Map(Object.entries(JSON.parse(output) as Record<string, Seen>));
 }
 
@@ -171,7 +171,7 @@ scenario(
     const sum = (count: (one: Seen) => number): number => writers.reduce((all, one) => all + count(one), 0);
     const wrong = sum((one) => one.wrong.length);
     console.log(
-      `${sum((one) => one.connections)} connections through ${writers.length} doors for writes, ${sum((one) => one.written)} rows, ${wrong} on a member that is not the primary`,
+      `${sum((one) => one.connections)} connections through ${writers.length} write endpoints, ${sum((one) => one.written)} rows, ${wrong} on a member that is not the primary`,
     );
     expect(wrong, JSON.stringify(writers)).toBe(0);
     const pods = [...leaders].map(names.pod).sort();
@@ -229,8 +229,12 @@ scenario("changing the Service type keeps the cluster IP, the node port and user
     "example.com/internal": "true",
     "example.com/by-hand": "kept",
   });
-  await waitFor("the second family's slices gone", { deadlineMs: 60_000, everyMs: 500 }, async () => {
-    const slices = await kubectl(["-n", NAMESPACE, "get", "endpointslices", "-o", "name"]);
-    return slices.includes(".second") ? slices : { value: undefined };
-  });
+  await waitFor(
+    "the EndpointSlices of the second IP family to be deleted",
+    { deadlineMs: 60_000, everyMs: 500 },
+    async () => {
+      const slices = await kubectl(["-n", NAMESPACE, "get", "endpointslices", "-o", "name"]);
+      return slices.includes(".second") ? slices : { value: undefined };
+    },
+  );
 });

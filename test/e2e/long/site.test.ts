@@ -30,7 +30,7 @@ scenario(
       const { primary } = leadershipOf(await awaitHealthy(EAST, { deadlineMs: WHOLE_MS }));
       await switchTo(EAST, primary === "east-0" ? "east-1" : "east-0");
       await writers.awaitOk(Date.now(), 30_000);
-      console.log(`switchover: ${noteGap("switchover beside a second site", writers, planned)} ms`);
+      console.log(`switchover: ${noteGap("local switchover with a replica cluster", writers, planned)} ms`);
 
       for (const round of [1, 2, 3])
         for (const [to, from] of [
@@ -38,11 +38,7 @@ scenario(
           [EAST, WEST],
         ] as const) {
           const act = round === 2 ? () => moveManifests(to, from) : undefined;
-          await changeWriter(
-            `${to.name} takes the writes of both sites, round ${round}`,
-            { from, to, writers },
-            act,
-          );
+          await changeWriter(`site switchover to ${to.name}, round ${round}`, { from, to, writers }, act);
         }
     }),
   EAST,

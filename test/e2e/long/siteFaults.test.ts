@@ -28,10 +28,10 @@ const MOST_MS = 300_000 + N * 90_000;
 
 /** The states of the writable site that trigger a fault. `before` is its status before the request. */
 const STEPS: Readonly<Record<string, (now: SiteStatus, before: SiteStatus) => boolean>> = {
-  "it is asked": () => true,
-  "the writer is closed": ({ phase }, before) => phase !== before.phase,
-  "the other is named": ({ epoch }, before) => epoch > before.epoch,
-  "the former writer follows": ({ phase }) => phase === "follows",
+  "switchover requested": () => true,
+  "writes blocked": ({ phase }, before) => phase !== before.phase,
+  "new writable site recorded": ({ epoch }, before) => epoch > before.epoch,
+  "old site replicating": ({ phase }) => phase === "follows",
 };
 
 /** A writable cluster reports no site status before its first switchover. */
@@ -64,22 +64,26 @@ async function connectAt(site: ClusterRef, instance: string) {
 
 /** Waits until the sites converge without intervention, and returns the writable one. */
 function settled(writers: Writers): Promise<ClusterRef> {
-  return waitFor("one takes writes, the other follows", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
-    const [east, west] = await Promise.all([readCluster(EAST), readCluster(WEST)]);
-    const writer = east?.spec.replicaOf === undefined ? EAST : WEST;
-    const [writes, follows] = await Promise.all([leaderOf(writer), leaderOf(otherOf(writer))]);
-    const state = (writer === EAST ? west : east)?.status?.replicaOf?.state;
-    const pods = [...(await readPods(EAST)), ...(await readPods(WEST))];
-    const said = [
-      (writes.site ?? NEVER_CHANGED).phase,
-      follows.site?.isCurrent,
-      state,
-      pods.every(({ ready }) => ready),
-    ].join();
-    if (said !== "writes,true,Following,true") return `${writer.name} is to write: ${said}`;
-    await writers.awaitOk(Date.now(), 30_000);
-    return { value: writer };
-  });
+  return waitFor(
+    "one writable site and one replicating site",
+    { deadlineMs: WHOLE_MS, everyMs: 500 },
+    async () => {
+      const [east, west] = await Promise.all([readCluster(EAST), readCluster(WEST)]);
+      const writer = east?.spec.replicaOf === undefined ? EAST : WEST;
+      const [writes, follows] = await Promise.all([leaderOf(writer), leaderOf(otherOf(writer))]);
+      const state = (writer === EAST ? west : east)?.status?.replicaOf?.state;
+      const pods = [...(await readPods(EAST)), ...(await readPods(WEST))];
+      const said = [
+        (writes.site ?? NEVER_CHANGED).phase,
+        follows.site?.isCurrent,
+        state,
+        pods.every(({ ready }) => ready),
+      ].join();
+      if (said !== "writes,true,Following,true") return `${writer.name} should be writable: ${said}`;
+      await writers.awaitOk(Date.now(), 30_000);
+      return { value: writer };
+    },
+  );
 }
 
 /** Only the replica cluster has a link pod. That pod has no mysqld, so its fault is always a partition. */
@@ -103,8 +107,10 @@ async function changeUnder(incident: Incident, from: ClusterRef): Promise<void> 
   );
   const to = otherOf(from);
   const asking = incident.by === "promote" ? typed(to, "promote") : moveManifests(to, from);
-  await waitFor("both specs to say it", { deadlineMs: WHOLE_MS, everyMs: 50 }, async () =>
-    (await readCluster(from))?.spec.replicaOf ? { value: undefined } : "the writer follows nobody",
+  await waitFor("both specs to request the switchover", { deadlineMs: WHOLE_MS, everyMs: 50 }, async () =>
+    (await readCluster(from))?.spec.replicaOf
+      ? { value: undefined }
+      : "the writable cluster has no spec.replicaOf",
   );
   await waitFor(incident.step, { deadlineMs: WHOLE_MS, everyMs: 15 }, async () => {
     const now = primaryOf({ members: await readMembers(pods) })?.site;
@@ -135,9 +141,11 @@ async function goThrough(writers: Writers, counter: Counter<string>): Promise<vo
     console.log(`seed ${SEED}, ${from.name} writes: ${JSON.stringify(incident)}`);
     await changeUnder(incident, from);
     writer = await settled(writers);
-    expect(counter.givenTwice, "numbers that were given twice").toBe(0);
+    expect(counter.givenTwice, "duplicate counter values").toBe(0);
     for (const site of [EAST, WEST]) await countedBy(site, counter.highest);
-    console.log(`${writer === from ? "the same" : "the other"} writes; counted to ${counter.highest}`);
+    console.log(
+      `${writer === from ? "the same" : "the other"} site is writable; the counter is at ${counter.highest}`,
+    );
   }
 }
 
@@ -156,7 +164,8 @@ test(
     );
     const run = (writers: Writers) => goThrough(writers, counter).finally(() => counter.stop());
     await writingToBoth(BOTH_SITES, run, { maxMs: MOST_MS }).catch(async (cause: unknown) => {
-      for (const site of [EAST, WEST]) console.error(`evidence: ${await dump(site.name, site, cause)}`);
+      for (const site of [EAST, WEST])
+        console.error(`diagnostics saved to ${await dump(site.name, site, cause)}`);
       throw cause;
     });
   },

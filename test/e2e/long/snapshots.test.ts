@@ -69,7 +69,7 @@ scenario(
         const { primary } = leadershipOf(await awaitHealthy(DEPOT, { deadlineMs: WHOLE_MS }));
         const again = Date.now();
         await switchTo(DEPOT, primary === "depot-0" ? "depot-1" : "depot-0");
-        noteGap("switchover beside it", writers, again);
+        noteGap("baseline switchover for snapshots", writers, again);
       },
       UNHURRIED,
     ),

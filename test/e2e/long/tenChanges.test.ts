@@ -104,13 +104,13 @@ describe("ten changes in one apply", () => {
       const planned = Date.now();
       await switchTo(SHOP, primary === "shop-0" ? "shop-1" : "shop-0");
       await wholeShop();
-      noteGap("switchover beside ten changes", writers, planned);
+      noteGap("baseline switchover for ten changes", writers, planned);
 
       const at = Date.now();
       await patchSpec(SHOP, CHANGES);
       const struck: string[] = [];
       let before = "";
-      await waitFor("the cluster as the spec says", { deadlineMs: ENDS_MS, everyMs: 500 }, async () => {
+      await waitFor("the cluster to match its spec", { deadlineMs: ENDS_MS, everyMs: 500 }, async () => {
         const step = await stepOf();
         if (step !== before && struck.length < 9) {
           before = step;
@@ -120,10 +120,10 @@ describe("ten changes in one apply", () => {
         const why = await missing().catch((error: unknown) => String(error));
         return why === undefined ? { value: undefined } : why;
       });
-      console.log(`died meanwhile: ${struck.join(", ")}`);
+      console.log(`killed during the rollout: ${struck.join(", ")}`);
       expect(struck.length).toBeGreaterThan(3);
       await wholeShop();
-      noteGap("ten changes, a death at each step", writers, at);
+      noteGap("ten changes with a fault at each step", writers, at);
     }),
   );
 });

@@ -15,7 +15,7 @@ import { podOf, SHOP, scenario, underWriters, WHOLE_MS, wholeAgain, wholeShop } 
 const becomes = async (topology: "raft" | "async"): Promise<void> => {
   await patchSpec(SHOP, { topology });
   const wanted = topology === "async" ? "LossyAsync" : "AsExpected";
-  await waitFor(`${topology} in force`, { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
+  await waitFor(`topology ${topology} to take effect`, { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
     const { status, metadata } = (await readCluster(SHOP)) ?? {};
     const found = status?.conditions?.find(({ type }) => type === "FaultTolerant")?.reason;
     const isNew = status?.observedGeneration === metadata?.generation;
@@ -47,7 +47,7 @@ describe("asynchronous replication", () => {
       const beside = Date.now();
       await switchTo(SHOP, other);
       await wholeShop();
-      noteGap("switchover with raft, beside", writers, beside);
+      noteGap("baseline switchover with raft", writers, beside);
     }),
   );
 
@@ -65,7 +65,7 @@ describe("asynchronous replication", () => {
       // Keep the partition until the failover, or buffered packets would still arrive.
       await waitFor("another primary", { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
         const { name } = await leaderOf(SHOP);
-        return name === primary ? "it still leads" : { value: undefined };
+        return name === primary ? "the primary has not changed" : { value: undefined };
       }).finally(() => healPod(podOf(primary)));
       await wholeAgain(before, { sameTerm: false });
       noteGap("mysqld killed with async", writers, at);
@@ -78,7 +78,7 @@ describe("asynchronous replication", () => {
     ]);
     const rows = new Set(lost.map((row) => row.replace(/ on .*/, "")));
     const named = (await readCluster(SHOP))?.status?.lastFailover?.discarded ?? "";
-    console.log(`lost ${rows.size} of ${acknowledged} acknowledged rows; named: ${named}`);
+    console.log(`lost ${rows.size} of ${acknowledged} acknowledged rows; reported: ${named}`);
     expect(divergent).toEqual([]);
     expect(rows.size).toBeGreaterThan(0);
     expect(rows.size).toBeLessThanOrEqual(countGtid(parseGtidSet(named)));

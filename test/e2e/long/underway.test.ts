@@ -50,7 +50,7 @@ async function primaryFirst(): Promise<readonly [Server, ...Server[]]> {
   const { name } = await leaderOf(SHOP);
   const pods = await readPods(SHOP);
   const primary = pods.find(({ instance }) => instance === name);
-  if (!primary) throw new Error(`no pod of ${name}`);
+  if (!primary) throw new Error(`${name} has no pod`);
   return [serverOf(primary), ...pods.filter((pod) => pod !== primary).map(serverOf)];
 }
 
@@ -92,7 +92,7 @@ describe("killing the primary's mysqld leaves no partial transaction with", () =
         expect(after.term).toBeGreaterThan(before.term);
         const [primary] = await primaryFirst();
         expect(await load?.inspect(primary)).toEqual([]);
-        noteGap(`amid ${what}`, writers, at);
+        noteGap(`failover with ${what}`, writers, at);
       }),
     );
 });

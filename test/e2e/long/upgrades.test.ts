@@ -56,11 +56,15 @@ describe("a MySQL image upgrade under load", () => {
       const without = (await podOf("shop-0")).spec.initContainers?.[0]?.image ?? "";
       const broken = Date.now();
       await upgrade("upgrade-broken", without);
-      const ended = await waitFor("its end", { deadlineMs: 2 * WHOLE_MS, everyMs: 1_000 }, async () => {
-        const { status } = await readOperation("upgrade-broken");
-        const isOver = status?.phase === "Failed" || status?.phase === "Succeeded";
-        return isOver ? { value: status } : (status?.conditions?.[0]?.message ?? "not begun");
-      });
+      const ended = await waitFor(
+        "the upgrade to finish",
+        { deadlineMs: 2 * WHOLE_MS, everyMs: 1_000 },
+        async () => {
+          const { status } = await readOperation("upgrade-broken");
+          const isOver = status?.phase === "Failed" || status?.phase === "Succeeded";
+          return isOver ? { value: status } : (status?.conditions?.[0]?.message ?? "not started");
+        },
+      );
       expect(ended.result).toMatch(/^shop-\d: .*\. Put back: version 9\.7\.4, image .*:next\.$/);
       await wholeShop();
       noteGap("upgrade to an image without mysqld", writers, broken);

@@ -46,7 +46,7 @@ scenario(
       const switched = Date.now();
       await switchTo(LEAN, primary === "lean-0" ? "lean-1" : "lean-0");
       await writers.awaitOk(Date.now(), 30_000);
-      noteGap("planned switchover beside volumes", writers, switched);
+      noteGap("baseline switchover for volume changes", writers, switched);
       const at = Date.now();
       const extra = [{ name: "logs", size: "300Mi", storageClass: DISKS.growing, mountPath: "/logs" }];
       const config = { slow_query_log: true, slow_query_log_file: "/logs/slow.log" };

@@ -43,7 +43,7 @@ describe("two instances, a witness and a read replica", () => {
         const found = await poolAddresses();
         return found.join() === reports?.ip
           ? { value: undefined }
-          : `it leads to ${found.join() || "nobody"}`;
+          : `its endpoints are: ${found.join() || "none"}`;
       });
     },
     DUO,
@@ -66,10 +66,10 @@ describe("two instances, a witness and a read replica", () => {
             { deadlineMs: 60_000, everyMs: 200 },
             async () => {
               const leader = primaryOf({ members: await readMembers(others) });
-              if (!leader || leader.term <= before.term) return "nobody else is primary";
+              if (!leader || leader.term <= before.term) return "there is no new primary";
               const voting = votersIn(leader);
               const left = VOTERS.filter((name) => name !== before.name);
-              return voting.join() === left.join() ? { value: undefined } : `${voting.join(", ")} vote`;
+              return voting.join() === left.join() ? { value: undefined } : `voters are ${voting.join(", ")}`;
             },
           );
           await writers.awaitOk(Date.now(), 60_000);
