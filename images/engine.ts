@@ -1,6 +1,6 @@
 import { chownSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { IMAGES } from "../sandbox/config";
+import { IMAGES } from "./names";
 import type { Architecture } from "./architecture";
 import { DOCUMENTATION, extractDebian } from "./debian";
 import { packLayer, writeImage } from "./pack";

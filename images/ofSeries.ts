@@ -4,7 +4,7 @@
  */
 import { chmodSync, cpSync, existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";
-import { cacheDir } from "../sandbox/config";
+import { cacheDir } from "../scripts/lib/directories";
 import { builtDir } from "../sandbox/images";
 import { condaMysql } from "../testkit/process/condaMysql";
 import { packLayer, writeImage, writeTar } from "./pack";

@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { IMAGES } from "../sandbox/config";
+import { IMAGES } from "./names";
 import { run } from "../sandbox/run";
 import { packLayer, writeImage, type ImageConfig } from "./pack";
 

@@ -1,6 +1,6 @@
 import { copyFileSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { IMAGES } from "../sandbox/config";
+import { IMAGES } from "./names";
 import { DOCUMENTATION, extractDebian } from "./debian";
 import { NODE } from "./node";
 import { packLayer, writeImage } from "./pack";

@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { PACKAGES_FOLDER, packageConfigMap, piecesOf, unpackCommand } from "../api/wire/packages";
-import { packed, type PackedPrograms } from "./packages";
+import { packed } from "./packages";
+import type { PackedPrograms } from "../scripts/install/program";
 
 let dir = "";
 beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), "porpoise-packages-"))));

@@ -2,7 +2,8 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { brotliCompressSync, constants } from "node:zlib";
-import type { PackageName, ProgramPackage } from "../api/wire/packages";
+import type { PackageName } from "../api/wire/packages";
+import type { PackedPrograms } from "../scripts/install/program";
 import { bundle } from "./bundle";
 import { bundleStandalone } from "./standalone";
 
@@ -25,11 +26,6 @@ const FILES: Readonly<Record<PackageName, readonly string[]>> = {
   agent: ["supervisor.js", "agent.js"],
   backup: ["backup.js", "metrics.js", "guide.js", "import.sed"],
 };
-
-export interface PackedPrograms extends ProgramPackage {
-  /** In base64. */
-  readonly contents: readonly string[];
-}
 
 /** Compresses files, keyed by name, into the format that the init container's unpack script reads. */
 export function packed(

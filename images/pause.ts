@@ -1,6 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { IMAGES } from "../sandbox/config";
+import { IMAGES } from "./names";
 import { run } from "../sandbox/run";
 import { packLayer, writeImage } from "./pack";
 

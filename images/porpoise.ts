@@ -1,8 +1,9 @@
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
-import { CHECKOUT, IMAGES } from "../sandbox/config";
+import { CHECKOUT } from "../scripts/lib/directories";
+import { IMAGES } from "./names";
 import { run } from "../sandbox/run";
-import { moduleSources } from "../scripts/build";
+import { moduleSources } from "../scripts/lib/sourceFiles";
 import type { Architecture } from "./architecture";
 import { RUNTIME } from "./base";
 import { bundle } from "./bundle";

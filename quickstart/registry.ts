@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { PART_IMAGES } from "../api/mysql/images";
 import { KNOWN_SERIES } from "../api/mysql/versions";
 import { requirePackages } from "../sandbox/apt";
-import { CHECKOUT } from "../sandbox/config";
+import { CHECKOUT } from "../scripts/lib/directories";
 import { saveEngine, savePorpoise } from "../sandbox/images";
 import { Refusal, run } from "../sandbox/run";
 import { step } from "../testkit/command/terminal";

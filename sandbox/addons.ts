@@ -3,11 +3,13 @@ import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { loginsAlone } from "../cli/plugin/loginsAlone";
 import { bundleOne } from "../images/bundle";
-import { CHECKOUT, CONTROL_PLANE, NETWORK, NODES, paths } from "./config";
+import { CHECKOUT } from "../scripts/lib/directories";
+import { CONTROL_PLANE, NETWORK, NODES, paths } from "./config";
 import { applyManifests } from "./kube";
 import { pki } from "./pki";
 import { corefile } from "./render";
-import { put, run, startDaemon, until } from "./run";
+import { put, run, until } from "./run";
+import { startDaemon } from "./daemon";
 
 const PROVISIONER = "porpoise.dev/directories";
 /**

@@ -6,7 +6,8 @@ import { CONTROL_PLANE } from "./config";
 import { applyManifests, kubectl } from "./kube";
 import { pki } from "./pki";
 import { daemonPid } from "./processes";
-import { startDaemon, until } from "./run";
+import { startDaemon } from "./daemon";
+import { until } from "./run";
 
 const NAME = "cert-manager";
 /** The namespace that holds the Secrets of ClusterIssuers. */

@@ -1,7 +1,7 @@
 /** Installs prebuilt programs from conda-forge with micromamba. */
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { cacheDir } from "./config";
+import { cacheDir } from "../scripts/lib/directories";
 import { run } from "./run";
 
 export const hasMicromamba = (): boolean =>

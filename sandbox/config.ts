@@ -4,9 +4,8 @@
  * Each node is a network namespace on one bridge. All nodes share the kernel and the file system, so every
  * node path includes the node's name.
  */
-import { homedir } from "node:os";
-import { join, resolve } from "node:path";
-import { readImages } from "../api/mysql/images";
+import { join } from "node:path";
+import { CHECKOUT } from "../scripts/lib/directories";
 
 /** A Kubernetes node. `netns` is its network namespace, and `link` is the host's end of its veth pair. */
 export interface Node {
@@ -54,9 +53,6 @@ export const NETWORK = {
 
 export const API_SERVER = `https://${CONTROL_PLANE.ip}:6443`;
 
-/** The checkout whose sandbox this is. */
-export const CHECKOUT = resolve(__dirname, "..");
-
 /** The state directory is ignored by git and removed by `down`. */
 export const stateDir = (checkout: string = CHECKOUT): string => join(checkout, ".sandbox");
 
@@ -70,9 +66,6 @@ export const LOCK_FILE = "/run/porpoise-sandbox.json";
 
 /** Held while a process starts or removes the sandbox. */
 export const TURN_FILE = "/run/porpoise-sandbox.turn";
-
-/** What every checkout shares and is expensive to build: binaries, image layers, the golden store. */
-export const cacheDir = (): string => process.env.PORPOISE_CACHE ?? join(homedir(), ".cache", "porpoise");
 
 /** Paths below the state directory. */
 export const paths = (checkout: string = CHECKOUT) => {
@@ -99,14 +92,3 @@ export function nodeNamed(name: string): Node {
     throw new Error(`no node ${name} in the sandbox; it has ${NODES.map((n) => n.name).join(", ")}`);
   return found;
 }
-
-/** Names of the images that the sandbox makes. */
-export const IMAGES = {
-  pause: "localhost/porpoise/pause:1",
-  mysql: "localhost/porpoise/mysql:9.7",
-  /** A stand-in with its layout: no registry is needed (images/official.ts). */
-  official: "docker.io/library/mysql:9.7",
-  base: "localhost/porpoise/base:1",
-  node: readImages({}).node,
-  porpoise: (version: string) => `localhost/porpoise/porpoise:${version}`,
-} as const;

@@ -5,7 +5,8 @@ import { CONTROL_PLANE, NETWORK, NODES, paths } from "./config";
 import { kubectl } from "./kube";
 import { pki, type PkiFiles } from "./pki";
 import { kubeProxyConfig } from "./render";
-import { inNetns, put, run, startDaemon, until } from "./run";
+import { inNetns, startDaemon } from "./daemon";
+import { put, run, until } from "./run";
 
 const bin = (name: string): string => join(paths().bin, name);
 const start = (name: string, command: readonly string[]) =>

@@ -10,7 +10,8 @@ import { CONTROL_PLANE, NODES, paths, RUN_DIR } from "./config";
 import { applyManifests, kubectl } from "./kube";
 import { pki } from "./pki";
 import { daemonPid } from "./processes";
-import { startDaemon, until } from "./run";
+import { startDaemon } from "./daemon";
+import { until } from "./run";
 
 const DRIVER = "disks.porpoise.dev";
 

@@ -2,7 +2,8 @@
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { leftoverCgroups, removeCgroups } from "./cgroups";
-import { CHECKOUT, CONTROL_PLANE, NETWORK, NODES, paths, RUN_DIR, stateDir } from "./config";
+import { CHECKOUT } from "../scripts/lib/directories";
+import { CONTROL_PLANE, NETWORK, NODES, paths, RUN_DIR, stateDir } from "./config";
 import { step } from "./log";
 import { removeNetwork } from "./network";
 import { anyProcess, processOf, sandboxProcesses } from "./processes";

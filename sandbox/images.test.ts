@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { packLayer, writeImage } from "../images/pack";
-import { CHECKOUT, IMAGES } from "./config";
+import { CHECKOUT } from "../scripts/lib/directories";
+import { IMAGES } from "../images/names";
 import { builtDir, saveEngine } from "./images";
 
 let dir: string;

@@ -2,7 +2,8 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { paths } from "./config";
-import { inNetns, run, type RunOptions } from "./run";
+import { inNetns } from "./daemon";
+import { run, type RunOptions } from "./run";
 
 /** The kubectl binary and the KUBECONFIG with which to administer a cluster. */
 export interface Admin {

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, expect, test } from "vitest";
-import { CHECKOUT } from "./config";
+import { CHECKOUT } from "../scripts/lib/directories";
 import { decideLock, exclusively } from "./lock";
 import { isAlive, processStart, usersOf } from "./processes";
 

@@ -5,7 +5,8 @@
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CHECKOUT, LOCK_FILE } from "./config";
+import { CHECKOUT } from "../scripts/lib/directories";
+import { LOCK_FILE } from "./config";
 import { say } from "./log";
 import { isAlive, processStart } from "./processes";
 import { Refusal } from "./run";

@@ -4,11 +4,13 @@
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { createCgroup } from "./cgroups";
-import { containerdSocket, IMAGES, type Node, paths, RUN_DIR } from "./config";
+import { containerdSocket, type Node, paths, RUN_DIR } from "./config";
+import { IMAGES } from "../images/names";
 import { startKubeProxy } from "./controlplane";
 import { pki } from "./pki";
 import { cniConfig, containerdConfig, kubeletConfig, runcScript } from "./render";
-import { put, run, startDaemon, until } from "./run";
+import { put, run, until } from "./run";
+import { startDaemon } from "./daemon";
 
 /** Hard-links the golden image store into a node. Only the databases are really copied. */
 export async function copyStore(golden: string, node: Node): Promise<void> {

@@ -1,10 +1,9 @@
 /** Helpers for scripts: running commands, polling and writing files. */
-import { execFile, execFileSync, spawn, type ChildProcess } from "node:child_process";
-import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
+import { execFile, execFileSync } from "node:child_process";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CHECKOUT, paths } from "./config";
-import { processStart } from "./processes";
+import { CHECKOUT } from "../scripts/lib/directories";
 
 /** An error that the user can fix. It is printed without a stack trace. */
 export class Refusal extends Error {}
@@ -56,42 +55,6 @@ export function trySync(command: string, args: readonly string[]): string | unde
   } catch {
     return undefined;
   }
-}
-
-/** Builds a command line that runs `command` in a network namespace without changing its PID. */
-export function inNetns(netns: string, command: readonly string[]): string[] {
-  // `ip netns exec` would also create a mount namespace, but the nodes must share their mounts.
-  return ["nsenter", `--net=/run/netns/${netns}`, "--", ...command];
-}
-
-export interface Daemon {
-  readonly name: string;
-  readonly netns: string;
-  readonly command: readonly string[];
-  readonly env?: Readonly<Record<string, string>>;
-}
-
-/** Starts a long-lived process in a namespace, with its log and pid file in the state directory. */
-export function startDaemon(daemon: Daemon): ChildProcess {
-  const { logs, pids } = paths();
-  mkdirSync(logs, { recursive: true });
-  mkdirSync(pids, { recursive: true });
-  const log = openSync(join(logs, `${daemon.name}.log`), "a");
-  const [command = "", ...args] = inNetns(daemon.netns, daemon.command);
-  const child = spawn(command, args, {
-    cwd: "/",
-    detached: true,
-    stdio: ["ignore", log, log],
-    env: { ...process.env, ...daemon.env },
-  });
-  closeSync(log);
-  child.on("error", () => undefined); // The caller's readiness check reports the failure.
-  child.unref();
-  if (child.pid !== undefined) {
-    const record = { pid: child.pid, start: processStart(child.pid) };
-    writeFileSync(join(pids, `${daemon.name}.json`), JSON.stringify(record));
-  }
-  return child;
 }
 
 /** Polls until `probe` is true. @throws after the deadline, naming what was awaited and the last failure. */

@@ -17,17 +17,18 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { dump, load, loadAll } from "js-yaml";
-import { filesBelow } from "../images/files";
-import { PACKAGES_FILE, type PackedPrograms } from "../images/packages";
+import { PACKAGES_FILE } from "../images/packages";
+import type { PackedPrograms } from "./install/program";
 import config from "../package.json";
 import { writeChart } from "./chart";
 import type { InstallOptions } from "./install/manifest";
 import { readOptions } from "./install/options";
 import { manifestsOf, revisionOf, type Manifest, type Parts } from "./manifests";
+import { CHECKOUT } from "./lib/directories";
+import { listPodProgramSourceFiles, moduleSources } from "./lib/sourceFiles";
 import { fail } from "./fail";
 
-export const ROOT = join(__dirname, "..");
-const DIST = join(ROOT, "dist");
+const DIST = join(CHECKOUT, "dist");
 const OUTPUTS = { bundle: "pepr-porpoise.js", generated: "pepr-module-porpoise.yaml" } as const;
 /** The output of `pepr build`, from which the manifests for any options are derived. */
 const GENERATED_FILE = join(DIST, "pepr-build.yaml");
@@ -38,22 +39,6 @@ export const INSTALL_FILE = join(DIST, "porpoise.yaml");
 const CHART_DIRECTORY = join(DIST, "porpoise-chart");
 /** A build takes half a minute on an idle machine. */
 const BUILD_TIMEOUT_MS = 900_000;
-/** What the module is made of. */
-const SOURCES = [
-  "pepr.ts",
-  "kinds.ts",
-  "runtime-patches.ts",
-  "package.json",
-  "api",
-  "webhooks",
-  "kube",
-  "agentClient",
-  "capabilities",
-  "crds",
-];
-
-/** What the programs of pods are made of besides. */
-const PROGRAM_SOURCES = ["agent", "backup", "keyring", "metrics", "proxy", "images", "examples/import.sed"];
 
 /** Pepr's real command line. `npx pepr` runs the wrapper in scripts/pepr.ts instead. */
 export const peprCli = join("node_modules", "pepr", "dist", "cli.js");
@@ -96,8 +81,7 @@ export const builtParts = (): Parts => ({
 
 /** Loads the packed bundles, and first repacks them if a source has changed. */
 function packedPrograms(): readonly PackedPrograms[] {
-  const sources = PROGRAM_SOURCES.flatMap((path) => filesBelow(join(ROOT, path)));
-  if (!isNewer(PACKAGES_FILE, [...moduleSources(), ...sources]))
+  if (!isNewer(PACKAGES_FILE, [...moduleSources(), ...listPodProgramSourceFiles()]))
     run("packing the bundles", ["--import", "tsx", "images/packages.ts"]);
   return JSON.parse(readFileSync(PACKAGES_FILE, "utf8")) as readonly PackedPrograms[];
 }
@@ -108,12 +92,6 @@ export function isBuilt(): boolean {
 
 const isNewer = (file: string, sources: readonly string[]): boolean =>
   existsSync(file) && sources.every((one) => statSync(one).mtimeMs < statSync(file).mtimeMs);
-
-/** Paths of all that the module is made of. */
-export function moduleSources(): readonly string[] {
-  const files = SOURCES.flatMap((path) => filesBelow(join(ROOT, path)));
-  return files.filter((file) => !file.endsWith(".test.ts"));
-}
 
 /** Checks that Pepr wrote its outputs, and moves them into dist/. */
 function collect(directory: string, output: string): void {
@@ -134,7 +112,7 @@ function replace(file: string, text: string): void {
 
 /** Reads Porpoise's CRDs, sorted by file name. */
 export function readCrds(): Manifest[] {
-  const directory = join(ROOT, "crds");
+  const directory = join(CHECKOUT, "crds");
   const files = readdirSync(directory).filter((file) => file.endsWith(".yaml"));
   return files.sort().map((file) => load(readFileSync(join(directory, file), "utf8")) as Manifest);
 }
@@ -142,7 +120,7 @@ export function readCrds(): Manifest[] {
 /** Runs a Node.js program of the checkout; its output is shown only when it fails. */
 function run(what: string, args: readonly string[]): string {
   const limits = {
-    cwd: ROOT,
+    cwd: CHECKOUT,
     encoding: "utf8",
     timeout: BUILD_TIMEOUT_MS,
     maxBuffer: 64 * 1024 ** 2,

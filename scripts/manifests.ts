@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { packageConfigMap, piecesOf } from "../api/wire/packages";
-import type { PackedPrograms } from "../images/packages";
+import type { PackedPrograms } from "./install/program";
 import { version } from "../package.json";
 import { accounts, type Rbac } from "./install/accounts";
 import { peprStores } from "./install/peprStores";

@@ -5,11 +5,12 @@ import { build as bundle } from "esbuild";
 import { pageDefinition } from "../cli/console/bundle";
 import { loginsAlone } from "../cli/plugin/loginsAlone";
 import { PARTS_FILE, slimmed } from "../cli/porpoise/packaged";
-import { build, builtParts, ROOT } from "./build";
+import { build, builtParts } from "./build";
+import { CHECKOUT } from "./lib/directories";
 import { fail } from "./fail";
 import { licences } from "./licences";
 
-const FOLDER = join(ROOT, "dist", "cli");
+const FOLDER = join(CHECKOUT, "dist", "cli");
 
 /** The console page, which is embedded in the cli/main.ts bundle as a string. */
 const PAGE = "cli/console/page/main.tsx";
@@ -26,12 +27,17 @@ async function prepare(): Promise<void> {
   mkdirSync(FOLDER, { recursive: true });
   writeFileSync(join(FOLDER, PARTS_FILE), JSON.stringify(slimmed(builtParts())));
   await bundle({
-    ...{ absWorkingDir: ROOT, entryPoints: ["cli/main.ts"], bundle: true, define: await pageDefinition() },
+    ...{
+      absWorkingDir: CHECKOUT,
+      entryPoints: ["cli/main.ts"],
+      bundle: true,
+      define: await pageDefinition(),
+    },
     ...{ platform: "node", target: "node20", format: "cjs", minify: true, keepNames: true },
     ...{ outfile: join(FOLDER, "program.js"), legalComments: "none", logLevel: "warning" },
     plugins: [loginsAlone],
   });
-  writeFileSync(join(FOLDER, "licences.txt"), await licences(ROOT, ["cli/main.ts", PAGE, ...IN_PODS]));
+  writeFileSync(join(FOLDER, "licences.txt"), await licences(CHECKOUT, ["cli/main.ts", PAGE, ...IN_PODS]));
 }
 
 prepare().catch(fail);

@@ -2,7 +2,7 @@ import { lstatSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import config from "../package.json";
-import { ROOT } from "./build";
+import { CHECKOUT } from "./lib/directories";
 import { readCommand } from "./pepr";
 
 test.each([
@@ -23,7 +23,7 @@ test.each([[["build", "-M", "admin"]], [["deploy", "-i"]], [["build", "-z", "cha
 );
 
 test("bin/pepr is a symbolic link to the wrapper, so that npx runs it and npm pack omits it", () => {
-  const link = join(ROOT, config.bin.pepr);
+  const link = join(CHECKOUT, config.bin.pepr);
   expect(lstatSync(link).isSymbolicLink()).toBe(true);
-  expect(realpathSync(link)).toBe(realpathSync(join(ROOT, "scripts/pepr.cjs")));
+  expect(realpathSync(link)).toBe(realpathSync(join(CHECKOUT, "scripts/pepr.cjs")));
 });

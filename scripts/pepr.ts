@@ -4,7 +4,8 @@
  * commands are passed to Pepr.
  */
 import { spawnSync } from "node:child_process";
-import { build, isBuilt, peprCli, ROOT } from "./build";
+import { build, isBuilt, peprCli } from "./build";
+import { CHECKOUT } from "./lib/directories";
 import { fail } from "./fail";
 import { porpoise } from "./porpoise";
 
@@ -46,7 +47,7 @@ async function main(): Promise<void> {
   const args = process.argv.slice(2);
   const wanted = readCommand(args);
   if (!wanted) {
-    const { status } = spawnSync(process.execPath, [peprCli, ...args], { cwd: ROOT, stdio: "inherit" });
+    const { status } = spawnSync(process.execPath, [peprCli, ...args], { cwd: CHECKOUT, stdio: "inherit" });
     process.exitCode = status ?? 1;
     return;
   }

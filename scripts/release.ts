@@ -15,10 +15,10 @@ import { REPRODUCIBLE } from "../images/pack";
 import { writePlatforms } from "../images/platforms";
 import { version } from "../package.json";
 import { releasedEngine, releasedPorpoise } from "../sandbox/images";
-import { IMAGES } from "../sandbox/config";
+import { IMAGES } from "../images/names";
 import { requirePackages } from "../sandbox/apt";
 import { run } from "../sandbox/run";
-import { ROOT } from "./build";
+import { CHECKOUT } from "./lib/directories";
 import { fail } from "./fail";
 import { bundledPackages } from "./licences";
 import { fileNames, releaseFaults, writeSums } from "./release/check";
@@ -30,9 +30,9 @@ import {
   type ReleasePart,
 } from "./release/contents";
 
-const FOLDER = join(ROOT, "dist", "release");
+const FOLDER = join(CHECKOUT, "dist", "release");
 /** Holds intermediate files. */
-const SCRATCH = join(ROOT, "dist", ".release");
+const SCRATCH = join(CHECKOUT, "dist", ".release");
 const FILES = fileNames(version);
 const ARCHITECTURES: readonly Architecture[] = ["amd64", "arm64"];
 
@@ -49,7 +49,7 @@ async function main(): Promise<void> {
     },
   ];
   const images = process.env["IMAGES"] === "no" ? [] : await writeImages(programs);
-  const committed = await run("git", ["log", "-1", "--format=%cI"], { cwd: ROOT });
+  const committed = await run("git", ["log", "-1", "--format=%cI"], { cwd: CHECKOUT });
   const contents = contentsOf(version, new Date(committed.trim()), [...parts, ...images]);
   writeFileSync(join(FOLDER, FILES.contents), contents);
   await writeSums(FOLDER);
@@ -64,22 +64,34 @@ async function main(): Promise<void> {
 
 /** `npm pack` runs the build, which also produces the manifest and the chart. */
 async function writeInstallation(): Promise<void> {
-  await run("npm", ["pack", "--pack-destination", FOLDER], { cwd: ROOT, timeoutMs: 1_800_000 });
-  copyFileSync(join(ROOT, "dist/porpoise.yaml"), join(FOLDER, FILES.manifest));
+  await run("npm", ["pack", "--pack-destination", FOLDER], { cwd: CHECKOUT, timeoutMs: 1_800_000 });
+  copyFileSync(join(CHECKOUT, "dist/porpoise.yaml"), join(FOLDER, FILES.manifest));
   const archive = join(SCRATCH, "chart.tar");
   const owner = ["--owner=0", "--group=0", "--mode=u=rwX,go=rX", "--transform=s,^[.],porpoise,"];
-  await run("tar", [...REPRODUCIBLE, ...owner, "-C", join(ROOT, "dist/porpoise-chart"), "-cf", archive, "."]);
+  await run("tar", [
+    ...REPRODUCIBLE,
+    ...owner,
+    "-C",
+    join(CHECKOUT, "dist/porpoise-chart"),
+    "-cf",
+    archive,
+    ".",
+  ]);
   writeFileSync(join(FOLDER, FILES.chart), gzipSync(readFileSync(archive), { level: 9 }));
 }
 
 const ingredientsOf = async (...entries: string[]): Promise<readonly Ingredient[]> =>
-  (await bundledPackages(ROOT, entries)).map(({ name, version: of }) => ({ from: "npm", name, version: of }));
+  (await bundledPackages(CHECKOUT, entries)).map(({ name, version: of }) => ({
+    from: "npm",
+    name,
+    version: of,
+  }));
 
 async function writeImages(programs: readonly Ingredient[]): Promise<readonly ReleasePart[]> {
   await requirePackages();
   const isUsed = (path: string): boolean =>
     !path.split("node_modules/").some((name) => UNUSED_PACKAGES.includes(name.split("/")[0] ?? ""));
-  const lock = readFileSync(join(ROOT, "package-lock.json"), "utf8");
+  const lock = readFileSync(join(CHECKOUT, "package-lock.json"), "utf8");
   const modules = npmPackages(shippedPackages(lock).filter(isUsed));
   const [ours, engines] = [[], []] as [Awaited<ReturnType<typeof releasedPorpoise>>[], Engine[]];
   for (const architecture of ARCHITECTURES) {

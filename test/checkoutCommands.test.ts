@@ -1,7 +1,7 @@
 /** The commands in bin/ start from a checkout with the system's Node.js, which can be older than the tests'. */
 import { expect, test } from "vitest";
 import { version } from "../package.json";
-import { CHECKOUT } from "../sandbox/config";
+import { CHECKOUT } from "../scripts/lib/directories";
 import { run } from "../sandbox/run";
 import { systemPath } from "../testkit/systemPath";
 import { commandsOf } from "./samples/page";

@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import { DOCUMENTATION, extractDebian } from "../images/debian";
 import { requirePackages } from "../sandbox/apt";
-import { cacheDir } from "../sandbox/config";
+import { cacheDir } from "../scripts/lib/directories";
 import { exclusively } from "../sandbox/lock";
 
 export const LIBRARIES = "usr/lib/x86_64-linux-gnu";

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CHECKOUT } from "../sandbox/config";
+import { CHECKOUT } from "../scripts/lib/directories";
 import { run } from "../sandbox/run";
 
 /** Of an idle machine a minute; for a git address npm installs all packages of a checkout first. */

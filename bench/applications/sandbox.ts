@@ -9,7 +9,7 @@ import { API_VERSION, names } from "../../api/kinds/names";
 import { CONTROL_PLANE } from "../../sandbox/config";
 import { thawInPod, killInPod, freezeInPod } from "../../sandbox/faults";
 import { applyManifests, kubectl } from "../../sandbox/kube";
-import { inNetns } from "../../sandbox/run";
+import { inNetns } from "../../sandbox/daemon";
 import { query } from "../../testkit/process/query";
 import {
   awaitHealthy,

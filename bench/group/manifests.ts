@@ -1,6 +1,6 @@
 /** The Kubernetes objects of plain mysqld pods. Pure. */
 import type { KubeObject } from "../../kube/objects";
-import { IMAGES } from "../../sandbox/config";
+import { IMAGES } from "../../images/names";
 import { PORT, type GroupRef } from "./config";
 
 export interface Content {

@@ -14,6 +14,11 @@ import type { InstallOptions } from "./manifest";
 
 /** The module's path in the Porpoise image (images/porpoise.ts). */
 const IN_IMAGE = "/app/pepr-porpoise.js";
+export interface PackedPrograms extends ProgramPackage {
+  /** The data of each ConfigMap, in base64. */
+  readonly contents: readonly string[];
+}
+
 export interface ModuleProgram {
   readonly container: {
     readonly image: string;

@@ -2,10 +2,10 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { digest } from "./digest";
-import { ROOT } from "./run";
+import { CHECKOUT } from "../lib/directories";
 
 /** Each failed test leaves a folder here (test/e2e/evidence.ts). The next run deletes them. */
-const EVIDENCE = join(ROOT, "out", "e2e-failure");
+const EVIDENCE = join(CHECKOUT, "out", "e2e-failure");
 /** Enough lines to show a failed switchover and what preceded it. */
 const LINES = 40;
 

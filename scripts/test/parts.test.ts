@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import config from "../../vitest.config";
 import { partsOf, spelling } from "./parts";
-import { ROOT } from "./run";
+import { CHECKOUT } from "../lib/directories";
 import { seriesFiles } from "./series";
 
 const namesOf = (command: string): readonly string[] =>
@@ -22,7 +22,7 @@ test("every Vitest project is run by `make test` or `make test-long`", () => {
 
 test("every file that `make test-series` lists exists", () => {
   const files = [...seriesFiles("process"), ...seriesFiles("process-long")];
-  expect(files.filter((file) => !existsSync(join(ROOT, file)))).toEqual([]);
+  expect(files.filter((file) => !existsSync(join(CHECKOUT, file)))).toEqual([]);
 });
 
 test("an unknown test command is rejected with the list of commands", () => {
@@ -40,11 +40,13 @@ const globs = new Map(
 );
 
 test("every Vitest filter in docs/testing.md matches a file in its project", () => {
-  const page = readFileSync(join(ROOT, "docs/testing.md"), "utf8");
+  const page = readFileSync(join(CHECKOUT, "docs/testing.md"), "utf8");
   const commands = [...page.matchAll(/`vitest ([a-z][a-z0-9-]*) ([^`]+)`/g)];
   expect(commands.length).toBeGreaterThan(20);
   const gone = commands.flatMap(([, project = "", words = ""]) => {
-    const files = globSync([...(globs.get(project) ?? [])], { cwd: ROOT }).map((path) => path.toLowerCase());
+    const files = globSync([...(globs.get(project) ?? [])], { cwd: CHECKOUT }).map((path) =>
+      path.toLowerCase(),
+    );
     return words
       .split(" ")
       .filter((word) => !files.some((path) => path.includes(word.toLowerCase())))
@@ -57,13 +59,13 @@ test("the spell check reports a word with its line and a remedy, and skips code"
   const page = "docs/testing.md";
   const [command, ...args] = spelling(`stdin://${page}`);
   const input = "A mysqld replicates.\nAnohter colour, `anohter`.\n\n```sh\nanohter\n```\n";
-  expect(spawnSync(command, args, { cwd: ROOT, input, encoding: "utf8" }).stdout).toBe(
+  expect(spawnSync(command, args, { cwd: CHECKOUT, input, encoding: "utf8" }).stdout).toBe(
     `${page}:2 Anohter: unknown word. If it is correct, add it to "words" in cspell.json, in alphabetical order\n`,
   );
 });
 
 test("cspell.json has a sorted word list and no external dictionaries", () => {
-  const text = readFileSync(join(ROOT, "cspell.json"), "utf8");
+  const text = readFileSync(join(CHECKOUT, "cspell.json"), "utf8");
   const { words } = JSON.parse(text) as { words: string[] };
   expect(words).toEqual([...new Set(words)].sort());
   expect(text).not.toMatch(/https?:|"import"|"dictionaryDefinitions"/);

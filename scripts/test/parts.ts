@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { NODE } from "../../images/node";
 import { countsOf, failuresOf, listSkipped, type Outcome, type VitestReport } from "./counts";
 import { lastWords } from "./evidence";
-import { ROOT, run, type Words } from "./run";
+import { CHECKOUT } from "../lib/directories";
+import { run, type Words } from "./run";
 import { seriesFiles, type SeriesProject } from "./series";
 
 /** A step passes or fails, and has one line in the summary. */
@@ -15,7 +16,7 @@ export interface Step {
   readonly run: (minutes: number, print?: (output: string) => void) => Promise<Outcome>;
 }
 
-const tool = (name: string): string => join(ROOT, "node_modules", ".bin", name);
+const tool = (name: string): string => join(CHECKOUT, "node_modules", ".bin", name);
 
 /** Defines a step that passes if the command exits with 0. */
 function command(name: string, minutes: number, ...words: Words): Step {
@@ -37,7 +38,7 @@ const script = (name: string, minutes: number, ...words: Words): Step =>
  * failure. Like `npx vitest`, it uses the pods' Node.js, because the host's may be older.
  */
 function vitest(project: string, minutes: number, files: readonly string[] = []): Step {
-  const report = join(ROOT, "out", "test", `${project}.json`);
+  const report = join(CHECKOUT, "out", "test", `${project}.json`);
   const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
   const words: Words = [NODE, tool("vitest"), "run", "--project", project, ...reporters, ...files];
   return {

@@ -1,8 +1,6 @@
 /** Runs a command with a time limit in its own process group, so that killing it also kills its children. */
 import { spawn } from "node:child_process";
-import { join } from "node:path";
-
-export const ROOT = join(__dirname, "..", "..");
+import { CHECKOUT } from "../lib/directories";
 
 export type Words = readonly [command: string, ...args: string[]];
 
@@ -33,7 +31,7 @@ export function run(words: Words, minutes: number, print?: (output: string) => v
   const env = { ...process.env, VITE_CONFIG_NATIVE_IGNORE_WARNING: "true" };
   const streams = print ? "pipe" : "inherit";
   const child = spawn(command, args, {
-    cwd: ROOT,
+    cwd: CHECKOUT,
     stdio: ["inherit", streams, streams],
     detached: true,
     env,

@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { bringNode } from "../../images/node";
-import { cacheDir } from "../../sandbox/config";
+import { cacheDir } from "../../scripts/lib/directories";
 import { rootOf } from "../../sandbox/images";
 import { Refusal } from "../../sandbox/run";
 import { fail } from "../../scripts/fail";

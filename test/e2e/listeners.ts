@@ -1,7 +1,7 @@
 /** The sockets that pods listen on, according to the kernel and according to docs/security.md. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { podProcesses } from "../../sandbox/faults";
 
 export interface Listener {

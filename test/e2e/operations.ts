@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import { waitFor } from "../../testkit/waits";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { applyManifests, kubectl, kubectlJson } from "../../sandbox/kube";
 import { NAMESPACE, WHOLE_MS } from "./shop";
 

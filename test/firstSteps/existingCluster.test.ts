@@ -2,7 +2,8 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { parseCapacity } from "../../cli/porpoise/quickstart/capacity";
 import { version } from "../../package.json";
-import { IMAGES, paths } from "../../sandbox/config";
+import { IMAGES } from "../../images/names";
+import { paths } from "../../sandbox/config";
 import { applyManifests, kubectl } from "../../sandbox/kube";
 import { down, up } from "../../sandbox/up";
 import { commandsOf } from "../samples/page";

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { KubeObject } from "../../kube/objects";
 import config from "../../package.json";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { put, run } from "../../sandbox/run";
 import { examine } from "../../cli/porpoise/installation/doctor";
 import { readOptions } from "../../scripts/install/options";

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import config from "../../package.json";
 import { binaryOf, buildTool } from "../../sandbox/build";
 import { run } from "../../sandbox/run";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { readCrds } from "../../scripts/build";
 import { writeChart } from "../../scripts/chart";
 import type { InstallOptions } from "../../scripts/install/manifest";

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { filesBelow } from "../../images/files";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { installPackage, packCheckout, type InstalledPackage } from "../../testkit/package";
 
 const LIMIT_MS = 3_600_000;

@@ -12,7 +12,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
 import { loginsAlone } from "../../cli/plugin/loginsAlone";
 import type { KubeObject } from "../../kube/objects";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { TestInstallation } from "../../testkit/apiserver/installation";
 
 const PATIENCE_MS = 150_000;

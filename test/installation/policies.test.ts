@@ -10,7 +10,7 @@ import { API_VERSION } from "../../api/kinds/names";
 import { deploymentOf } from "../../capabilities/backup/archive/deployment";
 import type { HttpKube } from "../../kube/client";
 import type { KubeObject } from "../../kube/objects";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { startModule, type Module } from "../../testkit/apiserver/module";
 import { sample, settings } from "../../testkit/controller/fakes";
 import { installCrds, kubectl, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";

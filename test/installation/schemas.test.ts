@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { dump } from "js-yaml";
 import { describe, expect, test } from "vitest";
 import { buildTool } from "../../sandbox/build";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { run } from "../../sandbox/run";
 import { peprStores } from "../../scripts/install/peprStores";
 

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { bundleStandalone } from "../../images/standalone";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { startModule, type Module } from "../../testkit/apiserver/module";
 import { installCrds, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
 import { waitUntil } from "../../testkit/waits";

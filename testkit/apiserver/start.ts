@@ -24,7 +24,7 @@ import { load } from "js-yaml";
 import { HttpKube } from "../../kube/client";
 import { describeRef, refOf, type KubeObject } from "../../kube/objects";
 import { binaryOf } from "../../sandbox/build";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { apiServerFlags } from "../../sandbox/controlplane";
 import { makePki, pkiIn, type Leaf } from "../../sandbox/pki";
 import { isAlive } from "../../sandbox/processes";

@@ -2,7 +2,8 @@
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { CHECKOUT, CONTROL_PLANE } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
+import { CONTROL_PLANE } from "../../sandbox/config";
 import { inNamespace } from "../../sandbox/kube";
 import { askAgent, readCopy, type Access, type CopyRequest, type DataCopy } from "./member";
 

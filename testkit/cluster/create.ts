@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { MYSQLCLUSTER_KIND } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { applyManifests, kubectl } from "../../sandbox/kube";
 import { readCluster, readPods, type ClusterRef } from "./read";
 import { waitFor } from "../waits";

@@ -2,7 +2,8 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { CHECKOUT, paths } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
+import { paths } from "../../sandbox/config";
 import { admin, kubectl } from "../../sandbox/kube";
 import { run } from "../../sandbox/run";
 import { isUp, up } from "../../sandbox/up";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
 import { join } from "node:path";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import { percentiles, type Percentiles } from "./percentiles";
 
 /** The content of `out/<name>.json`, of every command that measures. */

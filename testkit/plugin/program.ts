@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { pageDefinition } from "../../cli/console/bundle";
 import { loginsAlone } from "../../cli/plugin/loginsAlone";
 import { bundleOne } from "../../images/bundle";
-import { CHECKOUT } from "../../sandbox/config";
+import { CHECKOUT } from "../../scripts/lib/directories";
 import type { Admin } from "../../sandbox/kube";
 
 const FOLDER = join("out", "plugin");

@@ -9,7 +9,7 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync }
 import { basename, join } from "node:path";
 import { abilitiesOf } from "../../api/mysql/series";
 import { requirePackages } from "../../sandbox/apt";
-import { cacheDir } from "../../sandbox/config";
+import { cacheDir } from "../../scripts/lib/directories";
 import { condaMysql, PATCHES } from "./condaMysql";
 
 export const CACHE = cacheDir();

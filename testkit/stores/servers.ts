@@ -10,7 +10,7 @@ import { BlobServiceClient, StorageSharedKeyCredential } from "@azure/storage-bl
 import type { StoreConfig } from "../../api/wire/backups";
 import { NODE } from "../../images/node";
 import { buildTool } from "../../sandbox/build";
-import { cacheDir } from "../../sandbox/config";
+import { cacheDir } from "../../scripts/lib/directories";
 import { exclusively } from "../../sandbox/lock";
 import { run } from "../../sandbox/run";
 import { freePorts, startChild, upWhen, type Child } from "../apiserver/children";

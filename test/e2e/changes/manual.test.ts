@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { loadAll } from "js-yaml";
-import { CHECKOUT } from "../../../sandbox/config";
+import { CHECKOUT } from "../../../scripts/lib/directories";
 import { kubectl } from "../../../sandbox/kube";
 import { applyExample, ensureNamespace } from "../../../testkit/cluster/create";
 import { awaitHealthy, type ClusterRef } from "../../../testkit/cluster/read";

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect } from "vitest";
-import { CHECKOUT } from "../../../sandbox/config";
+import { CHECKOUT } from "../../../scripts/lib/directories";
 import { admin, kubectl } from "../../../sandbox/kube";
 import { applyCluster, deleteNamespace, ensureNamespace } from "../../../testkit/cluster/create";
 import { awaitHealthy, readSecret, type ClusterRef } from "../../../testkit/cluster/read";

@@ -1,0 +1,7 @@
+import { homedir } from "node:os";
+import { join, resolve } from "node:path";
+
+export const CHECKOUT = resolve(__dirname, "../..");
+
+/** All checkouts share this cache of expensive builds: binaries, image layers and the golden image store. */
+export const cacheDir = (): string => process.env.PORPOISE_CACHE ?? join(homedir(), ".cache", "porpoise");

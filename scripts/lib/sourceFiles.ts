@@ -1,0 +1,39 @@
+/** Lists the source files whose modification makes a build out of date. */
+import { join } from "node:path";
+import { filesBelow } from "../../images/files";
+import { CHECKOUT } from "./directories";
+
+const MODULE_SOURCES = [
+  "pepr.ts",
+  "kinds.ts",
+  "runtime-patches.ts",
+  "package.json",
+  "api",
+  "lib",
+  "webhooks",
+  "kube",
+  "agentClient",
+  "capabilities",
+  "crds",
+];
+
+/** The programs in a cluster's pods depend on these paths in addition to the module's sources. */
+const POD_PROGRAM_SOURCES = [
+  "agent",
+  "workloads",
+  "scripts/images",
+  "backup",
+  "keyring",
+  "metrics",
+  "proxy",
+  "images",
+  "examples/import.sed",
+];
+
+const listFiles = (paths: readonly string[]): readonly string[] =>
+  paths.flatMap((path) => filesBelow(join(CHECKOUT, path)));
+
+export const moduleSources = (): readonly string[] =>
+  listFiles(MODULE_SOURCES).filter((file) => !file.endsWith(".test.ts"));
+
+export const listPodProgramSourceFiles = (): readonly string[] => listFiles(POD_PROGRAM_SOURCES);
