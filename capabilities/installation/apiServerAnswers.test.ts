@@ -3,11 +3,11 @@ import { untilAnswered } from "./apiServerAnswers";
 import { KubeError } from "../../kube/port";
 
 const cases: readonly (readonly [string, readonly number[], number])[] = [
-  ["answers at once", [], 1],
-  ["has no store yet, or none for us", [404], 1],
-  ["refuses", [403], 1],
-  ["is away, then starts, then answers", [0, 0, 503, 429], 5],
-  ["is away, then refuses", [0, 401], 2],
+  ["responds immediately", [], 1],
+  ["has no PeprStore yet", [404], 1],
+  ["denies access", [403], 1],
+  ["becomes available after an outage", [0, 0, 503, 429], 5],
+  ["denies access after an outage", [0, 401], 2],
 ];
 
 test.each(cases)("stops waiting when the API server %s", async (_case, statuses, tries) => {

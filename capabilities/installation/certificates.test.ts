@@ -45,15 +45,23 @@ const both = (bundle: string) => [bundle, bundle] as const;
 
 describe("the webhook certificate", () => {
   const cases: readonly (readonly [string, () => Facts, string])[] = [
-    ["there is none", () => facts(undefined), "there is none"],
-    ["it is no certificate", () => ({ ...facts(inUse), stored: { certificate: "x" } }), "it cannot be read"],
-    ["it is another's", () => facts(foreign, ...both(foreign.authority)), `it is not for ${SERVICE_NAME}`],
-    ["a third of its life is left", () => facts(ending, ...both(ending.authority)), "it ends Dec 20"],
-    ["it has ended", () => facts(ended, ...both(ended.authority)), "it ends Nov 20"],
+    ["there is none", () => facts(undefined), "no certificate exists"],
+    ["it is malformed", () => ({ ...facts(inUse), stored: { certificate: "x" } }), "cannot be parsed"],
+    [
+      "it is for another host",
+      () => facts(foreign, ...both(foreign.authority)),
+      `is not valid for ${SERVICE_NAME}`,
+    ],
+    [
+      "a third of its lifetime remains",
+      () => facts(ending, ...both(ending.authority)),
+      "certificate's expiry date is Dec 20",
+    ],
+    ["it has expired", () => facts(ended, ...both(ended.authority)), "certificate's expiry date is Nov 20"],
     [
       "its CA is lost",
       () => ({ ...facts(inUse, ...both(fresh.authority)), stored: { certificate: inUse.leaf } }),
-      "nobody knows its CA",
+      "the certificate's CA is unknown",
     ],
   ];
   test.each(cases)("is renewed when %s", (_case, given, why) => {

@@ -38,17 +38,18 @@ export function nextStep({ stored, bundles, hosts, now }: Facts): Step {
     endsAfter(cert, now, 0),
   );
   const renew = (why: string): Step => ({ what: "renew", why, trusted: known.map(({ pem }) => pem) });
-  if (!stored) return renew("there is none");
+  if (!stored) return renew("no certificate exists");
   const leaf = read(stored.certificate);
-  if (!leaf) return renew("it cannot be read");
+  if (!leaf) return renew("the certificate cannot be parsed");
   const foreignObject = hosts.find((host) => !isFor(leaf, host));
-  if (foreignObject !== undefined) return renew(`it is not for ${foreignObject}`);
+  if (foreignObject !== undefined) return renew(`the certificate is not valid for ${foreignObject}`);
   const signer = known.find(({ cert }) => isSigned(leaf, cert));
-  if (!endsAfter(leaf, now, RENEW_BEFORE_DAYS * DAY_MS)) return renew(`it ends ${leaf.validTo}`);
-  if (!signer) return renew("nobody knows its CA");
+  if (!endsAfter(leaf, now, RENEW_BEFORE_DAYS * DAY_MS))
+    return renew(`the certificate's expiry date is ${leaf.validTo}`);
+  if (!signer) return renew("the certificate's CA is unknown");
   if (!endsAfter(signer.cert, now, RENEW_BEFORE_DAYS * DAY_MS))
-    return renew(`its CA ends ${signer.cert.validTo}`);
-  if (!hasKeyIdentifiers(stored.certificate)) return renew("it has no key identifiers");
+    return renew(`the CA's expiry date is ${signer.cert.validTo}`);
+  if (!hasKeyIdentifiers(stored.certificate)) return renew("the certificate has no key identifiers");
   const others = known.filter((one) => one !== signer && (isNew(leaf, now) || isNew(one.cert, now)));
   const wanted = [signer, ...others];
   const isAsWanted = (bundle: string) => sameMembers(authoritiesOf([bundle]), wanted);

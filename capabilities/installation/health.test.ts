@@ -29,21 +29,26 @@ const sweeps = (doneS: number, blamelessS: number, endedS: number) => ({
 });
 
 describe("the controller", () => {
-  const dead = "nothing heard of /api/v1/pods for 181 s, though the API server answers";
+  const dead = "watch /api/v1/pods has been inactive for 181 s, although the API server is available";
   const cases: readonly (readonly [string, object, object, readonly string[]])[] = [
-    ["well", watch(30), sweeps(10, 10, 10), []],
-    ["a watch is silent between two relists", watch(120), sweeps(10, 10, 10), []],
-    ["a watch is dead", watch(181), sweeps(10, 10, 10), [dead]],
-    ["a watch is refused: a restart would not help", watch(9_000, true), sweeps(10, 10, 10), []],
-    ["the API server is away: the watch may not be to blame", watch(200), sweeps(100, 10, 10), []],
-    ["the API server is away for an hour, the loop lives", watch(3_600), sweeps(3_600, 10, 10), []],
+    ["passes when healthy", watch(30), sweeps(10, 10, 10), []],
+    ["passes when a watch is idle between relists", watch(120), sweeps(10, 10, 10), []],
+    ["fails when a watch is dead", watch(181), sweeps(10, 10, 10), [dead]],
     [
-      "sweeps fail though the API server answers",
+      "passes when a watch is forbidden, because a restart would not help",
+      watch(9_000, true),
+      sweeps(10, 10, 10),
+      [],
+    ],
+    ["ignores an inactive watch during an API server outage", watch(200), sweeps(100, 10, 10), []],
+    ["passes during an hour-long API server outage", watch(3_600), sweeps(3_600, 10, 10), []],
+    [
+      "fails when resyncs fail although the API server is available",
       watch(400),
       sweeps(301, 301, 10),
-      ["no sweep succeeded for 301 s, though the API server answers"],
+      ["no resync has succeeded for 301 s, although the API server is available"],
     ],
-    ["the loop is stuck", watch(400), sweeps(301, 301, 301), ["no sweep ended for 301 s"]],
+    ["fails when resyncs hang", watch(400), sweeps(301, 301, 301), ["no resync has finished for 301 s"]],
   ];
   test.each(cases)("liveness probe %s", (_case, last, facts, troubles) => {
     const watches = [watch(1), last as ReturnType<typeof watch>];
@@ -51,11 +56,11 @@ describe("the controller", () => {
   });
 
   const ready: readonly (readonly [string, boolean, SweepEnd | undefined, RegExp | undefined])[] = [
-    ["has not begun", false, undefined, /no sweep has succeeded yet/],
-    ["begins while the API server is away", false, "away", /no sweep has succeeded yet/],
-    ["has swept", true, "done", undefined],
-    ["the API server went away", true, "away", undefined],
-    ["without any right", true, "refused", /403/],
+    ["fails before the first resync", false, undefined, /no resync has succeeded yet/],
+    ["fails when starting during an API server outage", false, "away", /no resync has succeeded yet/],
+    ["passes after a resync", true, "done", undefined],
+    ["passes during a later API server outage", true, "away", undefined],
+    ["fails without permissions", true, "refused", /403/],
   ];
   test.each(ready)("readiness probe %s", (_case, hasSwept, last, trouble) => {
     const [found, ...more] = controllerUnready(hasSwept, { ...(last && { last }) });
@@ -82,12 +87,12 @@ test("reports each reason why admission is not ready", async () => {
   };
   const troubles = (change: Partial<AdmissionFacts>) => admissionTroubles({ ...well, ...change });
   expect(troubles({})).toEqual([]);
-  expect(troubles({ status: undefined })).toEqual(["the webhooks' port does not answer"]);
-  expect(troubles({ status: 404 })).toEqual(["the webhooks' port answers 404"]);
-  expect(troubles({ draining: true })).toEqual(["going down"]);
-  expect(troubles({ certificate: "" })).toEqual(["the webhooks' certificate cannot be read"]);
+  expect(troubles({ status: undefined })).toEqual(["the webhook port is not responding"]);
+  expect(troubles({ status: 404 })).toEqual(["the webhook port responded with HTTP 404"]);
+  expect(troubles({ draining: true })).toEqual(["shutting down"]);
+  expect(troubles({ certificate: "" })).toEqual(["the webhook certificate cannot be parsed"]);
   expect(troubles({ now: new Date(Date.now() + 91 * 86_400_000) })[0]).toContain(
-    "the webhooks' certificate ended",
+    "the webhook certificate expired",
   );
 });
 

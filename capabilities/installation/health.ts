@@ -16,8 +16,9 @@ export interface ControllerFacts {
  * would not restore those, so they do not affect liveness.
  */
 export function controllerUnready(hasSwept: boolean, { last }: Pick<SweepFacts, "last">): Troubles {
-  if (last === "refused") return ["the API server refuses the list of clusters (403): the rights are gone"];
-  return hasSwept ? [] : ["no sweep has succeeded yet"];
+  if (last === "refused")
+    return ["the controller is not allowed to list MySQLClusters (403): check its RBAC permissions"];
+  return hasSwept ? [] : ["no resync has succeeded yet"];
 }
 
 export interface Limits {
@@ -40,14 +41,15 @@ const FRESH_SWEEP_MS = 90_000;
  */
 export function controllerTroubles({ watches, sweeps }: ControllerFacts, limits: Limits = LIMITS): Troubles {
   const { doneAgeMs, endedAgeMs, blamelessAgeMs } = sweeps;
-  if (endedAgeMs > limits.sweepMs) return [`no sweep ended for ${seconds(endedAgeMs)}`];
+  if (endedAgeMs > limits.sweepMs) return [`no resync has finished for ${seconds(endedAgeMs)}`];
   if (blamelessAgeMs > limits.sweepMs)
-    return [`no sweep succeeded for ${seconds(blamelessAgeMs)}, though the API server answers`];
+    return [`no resync has succeeded for ${seconds(blamelessAgeMs)}, although the API server is available`];
   if (doneAgeMs > Math.min(FRESH_SWEEP_MS, limits.sweepMs)) return [];
   return watches
     .filter(({ ageMs, refused }) => !refused && ageMs > limits.watchMs)
     .map(
-      ({ watch, ageMs }) => `nothing heard of ${watch} for ${seconds(ageMs)}, though the API server answers`,
+      ({ watch, ageMs }) =>
+        `watch ${watch} has been inactive for ${seconds(ageMs)}, although the API server is available`,
     );
 }
 
@@ -80,14 +82,16 @@ export function storeTroubles({
 }
 
 export function admissionTroubles({ status, certificate, draining, now }: AdmissionFacts): Troubles {
-  if (draining) return ["going down"];
-  if (status === undefined) return ["the webhooks' port does not answer"];
+  if (draining) return ["shutting down"];
+  if (status === undefined) return ["the webhook port is not responding"];
   const ends = endOf(certificate);
   return [
     // Pepr registers the webhook paths only after reading its store, and responds with 404 until then.
-    ...(status === 200 ? [] : [`the webhooks' port answers ${status}`]),
-    ...(ends === undefined ? ["the webhooks' certificate cannot be read"] : []),
-    ...(ends !== undefined && ends <= now ? [`the webhooks' certificate ended ${ends.toISOString()}`] : []),
+    ...(status === 200 ? [] : [`the webhook port responded with HTTP ${status}`]),
+    ...(ends === undefined ? ["the webhook certificate cannot be parsed"] : []),
+    ...(ends !== undefined && ends <= now
+      ? [`the webhook certificate expired at ${ends.toISOString()}`]
+      : []),
   ];
 }
 

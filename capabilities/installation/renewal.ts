@@ -28,14 +28,14 @@ export const RENEWAL_RIGHTS: readonly Right[] = [
     kinds: WEBHOOK_KINDS,
     names: [MODULE],
     verbs: ["get", "patch"],
-    why: "tells the API server the CA of a renewed certificate",
+    why: "updates the CA bundle when the webhook certificate is renewed",
   },
   {
     apiVersion: "v1",
     kinds: ["Secret"],
     names: [TLS_SECRET],
     verbs: ["get", "create", "patch"],
-    why: "renews the webhooks' certificate",
+    why: "renews the webhook certificate",
   },
 ];
 
@@ -93,7 +93,7 @@ export class WebhookCertificates {
     if (step.what === "renew") await this.renew(step, configurations, secret);
     if (step.what === "trust") {
       await this.trust(configurations, step.bundle);
-      log.info({ certificates: count(step.bundle) }, "set whom the API server trusts as the webhooks' CA");
+      log.info({ certificates: count(step.bundle) }, "updated the webhook CA bundle");
     }
     return step.what === "nothing" && configurations.length === WEBHOOK_KINDS.length;
   }
@@ -103,7 +103,7 @@ export class WebhookCertificates {
     try {
       isWell = await this.check();
     } catch (error) {
-      this.ports.log.warn({ error: errorText(error) }, "the webhooks' certificate could not be looked after");
+      this.ports.log.warn({ error: errorText(error) }, "failed to check or renew the webhook certificate");
     }
     if (!this.stopped) this.timer = setTimeout(() => void this.look(), isWell ? LOOK_MS : RETRY_MS);
   }
@@ -121,7 +121,7 @@ export class WebhookCertificates {
     await kube.apply(secretOf(leaf, authority, secret?.type));
     const ends = endOf(leaf.certificate);
     told({ ends, renewed: true });
-    log.info({ reason: why, until: ends?.toISOString() }, "made a new certificate for the webhooks");
+    log.info({ reason: why, until: ends?.toISOString() }, "issued a new webhook certificate");
   }
 
   private async trust(configurations: readonly WebhookConfiguration[], bundle: string): Promise<void> {

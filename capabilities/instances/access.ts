@@ -18,36 +18,36 @@ export const ACCESS: readonly Right[] = [
     apiVersion: "v1",
     kinds: ["ServiceAccount"],
     verbs: KEEP,
-    why: "creates the account of a cluster's pods. Delete: as for ConfigMaps",
+    why: "creates the ServiceAccount of a cluster's pods. Delete is needed for the same reason as for ConfigMaps",
   },
   {
     apiVersion: RBAC,
     kinds: ["Role", "RoleBinding"],
     verbs: KEEP,
-    why: "creates the pods' own Role. Kubernetes lets nobody grant more than they have, so that Role never exceeds this table. Delete: as for ConfigMaps",
+    why: "creates the pods' Role. Kubernetes prevents privilege escalation, so that Role never exceeds this table. Delete is needed for the same reason as for ConfigMaps",
   },
   {
     apiVersion: "v1",
     kinds: ["Pod"],
     verbs: ["get", "patch"],
-    why: "is for the pods' own Role: each agent labels its pod with its role",
+    why: "grants this to the agents, which label their pods with their roles",
   },
   {
     ...SLICES,
     verbs: ["get", "create", "update", "patch", "delete"],
-    why: "is for the pods' own Role: the agents write the addresses behind the Services",
+    why: "grants this to the agents, which publish the endpoints of the Services",
   },
   {
     ...SLICES,
     part: "restricted",
     verbs: ["create"],
-    why: "is for the pods' own Role: writes pod addresses into a slice on OpenShift; elsewhere it has no meaning",
+    why: "grants this to the agents, which need it to publish pod addresses on OpenShift. It has no effect elsewhere",
   },
   {
     apiVersion: "events.k8s.io/v1",
     kinds: ["Event"],
     verbs: ["create", "patch"],
-    why: "is for the pods' own Role: the agents record events, too",
+    why: "grants this to the agents, which also record events",
   },
 ];
 

@@ -28,14 +28,14 @@ interface Case {
 
 test.each<Case>([
   {
-    what: "our image has our programs",
+    what: "runs a bundle directly from the Porpoise image",
     recipe: { container },
     pod: { volumes: [{ name: "own", emptyDir: {} }] },
     main: { image: settings.images.porpoise, command: ["/porpoise/node", "/porpoise/own.js", "go"] },
     absent: ["initContainers", "imagePullSecrets", "affinity", "restartPolicy", "serviceAccountName"],
   },
   {
-    what: "into a pod of another image they are copied, by a container with limits",
+    what: "copies a bundle into another image with an init container that has limits",
     recipe: { cluster, container: beside },
     pod: {
       initContainers: [
@@ -60,23 +60,23 @@ test.each<Case>([
     },
   },
   {
-    what: "what is renewed while it runs lies in a writable folder",
+    what: "mounts a bundle that is updated in place as writable",
     recipe: { cluster, container: { ...beside, program: { bundle: "own.js", isRenewed: true } } },
     main: { volumeMounts: [bin, own] },
   },
   {
-    what: "the user's own image is MySQL's alone",
+    what: "uses spec.image only for MySQL containers",
     recipe: { cluster: sample({ image: "corp/mysql:9" }), container },
     main: { image: settings.images.porpoise },
   },
   {
-    what: "what the user does not say leaves no field",
+    what: "omits settings that the user did not specify",
     recipe: { options: { priorityClassName: "high", nodeSelector: undefined }, container },
     pod: { priorityClassName: "high" },
     absent: ["nodeSelector", "tolerations"],
   },
   {
-    what: "one that ends by itself",
+    what: "never restarts a pod that runs to completion",
     recipe: { runsOnce: true, account: { serviceAccountName: "teller" }, container },
     pod: { restartPolicy: "Never", serviceAccountName: "teller" },
   },
