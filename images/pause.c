@@ -1,4 +1,4 @@
-/* The first process of a pod: holds its namespaces, reaps its orphans, ends when told to. */
+/* A pod's first process. It holds the pod's namespaces, reaps orphans and exits on SIGINT or SIGTERM. */
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/wait.h>

@@ -19,13 +19,13 @@ export interface DeclaredRights {
  * The purpose of each rule in the pods' Role, keyed by its API group and resources as the page prints them.
  */
 const PODS: Readonly<Record<string, string>> = {
-  "core pods named shop-0-0": "label themselves with their role",
+  "core pods named shop-0-0": "set their own role label",
   "discovery.k8s.io endpointslices named shop-primary, shop-replicas":
     "publish the addresses behind the Services. Delete is needed to restore their owner on OpenShift",
   "discovery.k8s.io endpointslices, endpointslices/restricted":
     "create these slices: RBAC cannot limit that by name ([a policy can](security.md#multi-tenancy-and-network-policies))",
   "core, events.k8s.io events": "record events",
-  "porpoise.dev mysqlclusters named shop": "read the UID that their events are about",
+  "porpoise.dev mysqlclusters named shop": "read the cluster's UID, which their events refer to",
 };
 
 /** Renders the page as unformatted Markdown. */

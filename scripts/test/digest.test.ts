@@ -10,9 +10,10 @@ const LOGS = [
     text: [
       line("51.100", { msg: "the event loop stalled", stalledMs: 413 }),
       line("51.400", { msg: "verb started", verb: "follow" }),
+      line("51.450", { msg: "starting a mysqld action", verb: "follow" }),
       "mysqld | ready for connections",
       'agent | {"level":"info","time":"2026-12-20T02:1',
-      line("51.500", { msg: "leader known", leader: "shop-1.a" }),
+      line("51.500", { msg: "discovered the primary", leader: "shop-1.a" }),
     ].join("\n"),
   },
   { pod: "shop-1-0", text: line("51.300", { msg: "opening -> open", from: "opening", to: "open", term: 4 }) },
@@ -22,7 +23,7 @@ test("merges the agents' logs by time and omits routine lines", () => {
   expect(digest(LOGS, 10)).toEqual([
     "02:13:51.100 shop-0-0 the event loop stalled stalledMs=413",
     "02:13:51.300 shop-1-0 opening -> open term=4",
-    '02:13:51.500 shop-0-0 leader known leader="shop-1.a"',
+    '02:13:51.500 shop-0-0 discovered the primary leader="shop-1.a"',
   ]);
 });
 
@@ -40,6 +41,6 @@ test("the agent log summary keeps changes of primary, however old they are", () 
 });
 
 test("the agent log summary keeps the newest lines when it exceeds its limit", () => {
-  expect(digest(LOGS, 1)).toEqual(['02:13:51.500 shop-0-0 leader known leader="shop-1.a"']);
+  expect(digest(LOGS, 1)).toEqual(['02:13:51.500 shop-0-0 discovered the primary leader="shop-1.a"']);
   expect(digest([], 1)).toEqual([]);
 });

@@ -11,7 +11,8 @@ export interface PodLog {
 
 /** Fields that the line's prefix or message already conveys. */
 const LEFT_OUT = new Set(["time", "level", "msg", "instance", "from", "to", "vote"]);
-const NOISE = /^(verb started|peer |role label)/;
+/** Routine messages, in both the current wording and that of 0.3.0. */
+const NOISE = /^(starting a mysqld action|verb started|peer |(failed to set the pod's )?role label)/;
 
 /**
  * Changes of primary and long stalls are kept even if they are old, because they often cause a much later

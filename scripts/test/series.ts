@@ -1,23 +1,34 @@
 /**
- * What `make series` runs on another series of MySQL: the files that have passed on 8.0. One that passes
- * there for the first time is added here.
+ * The files that `make test-series` runs on other MySQL series, by Vitest project. Add a file once it has
+ * passed on 8.0.
  */
-
-/** By project of vitest, each with its folder. */
 const FILES = {
-  process: { folder: "test/process", names: ["fencing", "sweep"] },
-  "process-long": {
-    folder: "test/process/long",
-    names: [
-      ...["series", "failover", "semisync", "membership", "boot", "tls", "options", "logs"],
-      ...["systemAccounts", "declaredAccounts"],
-      ...["backup", "archive", "moment", "dumps", "exact", "sqlFiles", "databases", "exchange"],
-      ...["inplace", "applier", "upgradeRollback"],
-    ],
-  },
+  process: ["test/process/fencing.test.ts", "test/process/sweep.test.ts"],
+  "process-long": [
+    "test/process/long/series.test.ts",
+    "test/process/long/failover.test.ts",
+    "test/process/long/semisync.test.ts",
+    "test/process/long/membership.test.ts",
+    "test/process/long/boot.test.ts",
+    "test/process/long/tls.test.ts",
+    "test/process/long/options.test.ts",
+    "test/process/long/logs.test.ts",
+    "test/process/long/systemAccounts.test.ts",
+    "test/process/long/declaredAccounts.test.ts",
+    "test/process/long/backup.test.ts",
+    "test/process/long/archive.test.ts",
+    "test/process/long/moment.test.ts",
+    "test/process/long/dumps.test.ts",
+    "test/process/long/exact.test.ts",
+    "test/process/long/sqlFiles.test.ts",
+    "test/process/long/databases.test.ts",
+    "test/process/long/exchange.test.ts",
+    "test/process/long/inplace.test.ts",
+    "test/process/long/applier.test.ts",
+    "test/process/long/upgradeRollback.test.ts",
+  ],
 } as const;
 
 export type SeriesProject = keyof typeof FILES;
 
-export const seriesFiles = (project: SeriesProject): readonly string[] =>
-  FILES[project].names.map((name) => `${FILES[project].folder}/${name}.test.ts`);
+export const seriesFiles = (project: SeriesProject): readonly string[] => FILES[project];
