@@ -1,184 +1,240 @@
-# What one can do here. `make` alone lists what one needs, `make help-all` everything.
+# `make` lists the most common targets, and `make help-all` lists all of them.
 .DEFAULT_GOAL := help
-.PHONY: help help-all quickstart test long sandbox sandbox-extras sandbox-down shell fault mysql status build release deploy doctor uninstall generate check \
-        unit process series console-test sim test-mutants faults backup-faults proxy-faults e2e test-first-steps installation changes failover bench-failover bench-cost bench-topologies \
-        bench-controller bench-backup bench-logs bench-exporter bench-day dashboards upgrade quiet soak ready-time many-users clean statements sweep applications applications-move fuzz arm64
 SHELL := /bin/bash
 TSX := node --import tsx
 
-# npm writes this file last: it is older than the lock file when the packages are not those of the lock file.
+# Every target except $(DEPS) is a command, not a file.
+.PHONY: $(shell awk -F : '/^[a-z0-9-]+:/ { print $$1 }' $(MAKEFILE_LIST))
+
+# npm writes this file last, so it is older than the lock file whenever the installed packages are out of date.
 DEPS := node_modules/.package-lock.json
 $(DEPS): package-lock.json
 	npm ci --no-audit --no-fund
 	@touch $@
 
-# Those that `make` alone lists.
-FIRST := quickstart|shell|sandbox-down|check|unit|test
-LIST = awk -F ':.*\#\# ' '/^[a-z0-9-]+:.*\#\# /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+COMMON_TARGETS := quickstart|help-all|sandbox-shell|sandbox-down|check|test|test-unit|test-feature
+# Help is built from "##@ Section" lines and "target: ## description ## variables" lines.
+LIST_TARGETS = awk -F ' \#\# ' '/^\#\#@ Aliases/ { exit } /^\#\#@ / { printf "\n%s:\n", substr($$0, 5) } \
+	/^[a-z0-9-]+:/ { sub(/:.*/, "", $$1); printf "  make %-21s %s\n", $$1, $$2; if ($$3) printf "%31s%s\n", "", $$3 }' \
+	$(MAKEFILE_LIST)
 
-help: ## the six commands that one needs first
-	@echo "Porpoise: MySQL on Kubernetes (as root, on Debian 12 with Node.js, Go and gcc):"
-	@$(LIST) | grep -E '^  make ($(FIRST)) '
-	@echo "  make help-all         all commands"
+##@ Getting started
 
-help-all: ## this list
-	@$(LIST)
+help: ## List the most common targets
+	@echo "Porpoise is a Kubernetes operator for highly available MySQL."
+	@echo "The sandbox and the integration tests need root on Debian 12, with Node.js, Go and gcc."
+	@printf '\nUsage: make <target> [VARIABLE=value ...]\n\nCommon targets:\n'
+	@$(LIST_TARGETS) | grep -E '^  make ($(COMMON_TARGETS)) '
 
-quickstart: $(DEPS) ## see MySQL fail over, in a Kubernetes on this machine or in the one that KUBECONFIG names
+quickstart: $(DEPS) ## Demonstrate failover in the sandbox, or in the cluster that KUBECONFIG points to
 	@$(TSX) quickstart/main.ts
 
-test: $(DEPS) ## what CI runs: check, unit, real mysqlds, real faults, end to end, the simulation; the last line counts
-	@$(TSX) scripts/test.ts test
+help-all: ## List all targets and their variables
+	@echo "Usage: make <target> [VARIABLE=value ...]"
+	@$(LIST_TARGETS)
 
-long: $(DEPS) ## the long test suites, which CI does not run; docs/testing.md says which one proves your change
-	@$(TSX) scripts/test.ts long
+##@ Build and install
 
-sandbox: $(DEPS) ## a real three-node Kubernetes on this machine (downloaded if micromamba is installed; KUBERNETES_FROM=source compiles it)
-	@$(TSX) sandbox/main.ts up
-
-sandbox-extras: $(DEPS) ## add the proxy and exporter images and a CSI driver to the sandbox
-	@$(TSX) quickstart/extras.ts
-
-sandbox-down: $(DEPS) ## remove the sandbox, and all that runs in it, without a trace
-	@$(TSX) sandbox/main.ts down
-
-status: $(DEPS) ## who holds the sandbox, what runs
-	@$(TSX) sandbox/main.ts status
-
-shell: $(DEPS) ## a shell with kubectl and kubectl porpoise for the sandbox
-	@$(TSX) sandbox/main.ts shell
-
-fault: $(DEPS) ## a fault by hand: make fault F="kill shop-0-0 mysqld"; without F it lists them
-	@$(TSX) sandbox/main.ts fault $(F) || test -z "$(F)"
-
-mysql: $(DEPS) ## a mysql client at the primary of cluster shop (C=name, NS=namespace for another)
-	@$(TSX) quickstart/mysql.ts
-
-build: $(DEPS) ## dist/: the module, the manifest to install, the same as a Helm chart
+build: $(DEPS) ## Build the module, the installation manifest and the Helm chart into dist/
 	npm run --silent build
 
-release: $(DEPS) ## dist/release/: manifest, chart, npm package, images for amd64 and arm64, list of contents, checksums (IMAGES=no: without images)
-	@IMAGES=$(IMAGES) $(TSX) scripts/release.ts
-
-deploy: $(DEPS) ## install or update Porpoise in the cluster of KUBECONFIG (PORPOISE_IMAGE=your registry's, PORPOISE_NAMESPACES=a,b)
-	npm run --silent deploy
-
-doctor: $(DEPS) ## whether a MySQLCluster passes the webhooks of KUBECONFIG's cluster, and what is in the way
-	@npm run --silent doctor
-
-uninstall: $(DEPS) ## take Porpoise away, no cluster and no data; says what stays (CLUSTERS=keep while there are clusters)
-	@npm run --silent uninstall
-
-generate: $(DEPS) ## make api/generated/ and docs/api.md from crds/, docs/rbac.md and the rules in package.json from the code
+generate: $(DEPS) ## Regenerate api/generated/, docs/api.md, docs/rbac.md, RBAC rules and monitoring examples
 	npm run --silent generate
 
-check: $(DEPS) ## types, lint, format, spelling, generated files, build outputs
+release: $(DEPS) ## Build the manifest, chart, npm package, images, SBOM and checksums into dist/release/ ## IMAGES=no skips the amd64 and arm64 images
+	@IMAGES=$(IMAGES) $(TSX) scripts/release.ts
+
+deploy: $(DEPS) ## Install or upgrade Porpoise in the cluster that KUBECONFIG points to ## PORPOISE_IMAGE=image PORPOISE_NAMESPACES=a,b
+	npm run --silent deploy
+
+doctor: $(DEPS) ## Check that the API server can call Porpoise's webhooks, and diagnose failures
+	@npm run --silent doctor
+
+uninstall: $(DEPS) ## Uninstall Porpoise. MySQL clusters and their data are kept ## CLUSTERS=keep is required while clusters exist
+	@npm run --silent uninstall
+
+clean: ## Delete dist/ and out/. The cache outside the checkout is kept
+	rm -rf dist out
+
+##@ Sandbox (a three-node Kubernetes cluster on this machine)
+
+sandbox-up: $(DEPS) ## Start the sandbox. Kubernetes is downloaded if micromamba is installed ## KUBERNETES_FROM=source compiles it instead
+	@$(TSX) sandbox/main.ts up
+
+sandbox-extras: $(DEPS) ## Add the proxy and exporter images and a CSI driver
+	@$(TSX) quickstart/extras.ts
+
+sandbox-status: $(DEPS) ## Show which checkout owns the sandbox and which processes are running
+	@$(TSX) sandbox/main.ts status
+
+sandbox-shell: $(DEPS) ## Open a shell with kubectl and kubectl porpoise for the sandbox
+	@$(TSX) sandbox/main.ts shell
+
+sandbox-mysql: $(DEPS) ## Connect the mysql client to a cluster's primary ## C=shop NS=default
+	@$(TSX) quickstart/mysql.ts
+
+sandbox-fault: $(DEPS) ## Inject a fault, or list the available faults if F is not set ## F="kill shop-0-0 mysqld"
+	@$(TSX) sandbox/main.ts fault $(F) || test -z "$(F)"
+
+sandbox-down: $(DEPS) ## Remove the sandbox and everything in it
+	@$(TSX) sandbox/main.ts down
+
+##@ Tests (see docs/testing.md)
+
+check: $(DEPS) ## Check types, lint, formatting, spelling and the build
 	@$(TSX) scripts/test.ts check
 
-unit: $(DEPS) ## unit and property tests, golden files, admission tables, the simulation: no cluster needed
+test: $(DEPS) ## Run what CI runs: checks and the unit, process, fault, end-to-end and simulation tests
+	@$(TSX) scripts/test.ts test
+
+test-unit: $(DEPS) ## Run the unit tests, which need no cluster
 	@$(TSX) scripts/test.ts unit
 
-sim: $(DEPS) ## the simulation alone, in two processes: SCHEDULES=100000 seeded schedules, FROM=1 or by the clock; LEDGER=1 adds up, MINUTES=m stops
+test-feature: $(DEPS) ## Run all process and end-to-end tests of one feature, for example FEATURE=backup
+	@$(TSX) scripts/test.ts feature "$(FEATURE)"
+
+test-long: $(DEPS) ## Run the long test suites, which CI does not run
+	@$(TSX) scripts/test.ts long
+
+test-process: $(DEPS) ## Run the short and long tests of real agents and mysqld, without Kubernetes
+	@$(TSX) scripts/test.ts process
+
+test-series: $(DEPS) ## Run agent, backup and dump tests on another MySQL series (needs micromamba) ## MYSQL=8.0|8.4
+	@MYSQL=$(or $(MYSQL),8.0) $(TSX) scripts/test.ts series
+
+test-e2e: $(DEPS) ## Run the short and long end-to-end tests in the sandbox
+	@$(TSX) scripts/test.ts e2e
+
+test-changes: $(DEPS) ## Test documented procedures: operations, drains, quorum loss, installation and removal
+	@$(TSX) scripts/test.ts changes
+
+test-installation: $(DEPS) ## Test RBAC, Helm, certificates and operator failures against real API servers
+	@$(TSX) scripts/test.ts installation
+
+test-first-steps: $(DEPS) ## Run the README's commands as printed, in fresh clones of the last commit
+	@$(TSX) scripts/test.ts first-steps
+
+test-upgrade: $(DEPS) ## Upgrade from an earlier release under write load, and check that nothing is disrupted ## FROM=commit
+	@FROM=$(FROM) $(TSX) bench/upgrade.ts
+
+test-console: $(DEPS) ## Test the console in a browser (chromium on the PATH, or PORPOISE_BROWSER) ## PICTURES=1 retakes the screenshots of docs/console.md
+	@PICTURES=$(PICTURES) $(TSX) scripts/test.ts console
+
+test-dashboards: $(DEPS) ## Test monitoring through a failover and retake the dashboard screenshots
+	@PICTURES=1 node_modules/.bin/vitest run --project process-long test/process/long/monitoring.test.ts
+
+test-sim: $(DEPS) ## Run the seeded simulation. The first seed, FROM, defaults to a value from the clock ## SCHEDULES=100000 FROM= MINUTES=; LEDGER=1 records the totals
 	@$(TSX) test/sim/main.ts --schedules $(or $(SCHEDULES),100000) $(if $(FROM),--from $(FROM)) \
 		$(if $(MINUTES),--minutes $(MINUTES)) $(if $(LEDGER),--ledger)
 
-fuzz: $(DEPS) ## spoilt files and messages for every parser of ours, with little memory: MINUTES=1, SEED=1, TARGET=one of them
-	@MINUTES=$(MINUTES) SEED=$(SEED) TARGET=$(TARGET) COUNT=$(COUNT) PATH="$$PWD/node_modules/.bin:$$PATH" $(TSX) test/fuzz/main.ts
-
-test-mutants: $(DEPS) ## break the core on purpose, one promise at a time: the simulation must see each; the last line counts
+test-mutants: $(DEPS) ## Break one invariant at a time and check that the simulation detects it
 	@$(TSX) test/sim/mutants.main.ts
 
-process: $(DEPS) ## real agents and mysqlds on this machine, without Kubernetes: CI's stories and the long ones
-	@$(TSX) scripts/test.ts process
+test-fuzz: $(DEPS) ## Fuzz every parser with corrupt files and messages under a memory limit ## MINUTES=1 SEED=1 TARGET= COUNT=
+	@MINUTES=$(MINUTES) SEED=$(SEED) TARGET=$(TARGET) COUNT=$(COUNT) PATH="$$PWD/node_modules/.bin:$$PATH" $(TSX) test/fuzz/main.ts
 
-series: $(DEPS) ## real agents, backups and dumps on MYSQL=8.0 (or 8.4), from conda-forge by micromamba; lists the files that it runs
-	@MYSQL=$(or $(MYSQL),8.0) $(TSX) scripts/test.ts series
-
-console-test: $(DEPS) ## the console in a real browser (chromium on PATH, or PORPOISE_BROWSER); PICTURES=1 takes those of docs/console.md anew
-	@PICTURES=$(PICTURES) $(TSX) scripts/test.ts console
-
-faults: $(DEPS) ## N=20 real faults under clients (SEED=, MEMBERS=1|2+witness|3|5 or a list, FAULT=), a verdict after each; LEDGER=1 publishes
+test-faults: $(DEPS) ## Inject faults under client load and verify the data after each ## N=20 SEED= MEMBERS=1,2+witness,3,5 FAULT= LOAD=; LEDGER=1 records the results
 	@N=$(N) SEED=$(SEED) MEMBERS=$(MEMBERS) FAULT=$(FAULT) LOAD=$(LOAD) $(TSX) test/faults/main.ts
 
-backup-faults: $(DEPS) ## N=200 real faults in the midst of backups, restores and archiving (SEED=, FROM=, FAULT=, STORE=volume|s3, LANES=2); every row is counted
+test-backup-faults: $(DEPS) ## Inject faults during backups, restores and archiving, and verify every row ## N=200 SEED= FROM= FAULT= STORE=volume|s3 LANES=2
 	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) STORE=$(STORE) LANES=$(LANES) $(TSX) test/backupFaults/main.ts
 
-proxy-faults: $(DEPS) ## N=50 real faults of members and of PROXY=haproxy,router (or proxysql) under eight drivers each (SEED=, FROM=, FAULT=, TOPOLOGY=)
+test-proxy-faults: $(DEPS) ## Inject member and proxy faults, with eight client drivers per proxy ## N=50 PROXY=haproxy,router (or proxysql) SEED= FROM= FAULT= TOPOLOGY=
 	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) PROXY=$(PROXY) TOPOLOGY=$(TOPOLOGY) $(TSX) test/proxyFaults/main.ts
 
-sweep: $(DEPS) ## whether any option that admission takes stops a cluster: SEED=, N= groups, ONLY=option,option, WAY=online; MINUTES=4, then RESUME=1
+test-sweep: $(DEPS) ## Check that no MySQL option that admission accepts can stop a cluster ## N=groups SEED= ONLY=option,option WAY=online MINUTES=4 RESUME=1
 	@SEED=$(SEED) N=$(N) ONLY=$(ONLY) WAY=$(WAY) GROUP=$(GROUP) MINUTES=$(MINUTES) RESUME=$(RESUME) $(TSX) test/sweep/main.ts
 
-statements: $(DEPS) ## what one person's statement does to everybody: MB=300 in a commit, MBIT=100 links, HOLD_S=15 locks, ONLY=name,name
+test-statements: $(DEPS) ## Test how one client's large commits and long locks affect other clients ## MB=300 (commit size) MBIT=100 (link speed) HOLD_S=15 (lock time) ONLY=name,name
 	@$(TSX) test/faults/statements/main.ts
 
-e2e: $(DEPS) ## end to end on the sandbox: CI's stories and the long ones
-	@$(TSX) scripts/test.ts e2e
+test-arm64: $(DEPS) ## Start, write to and stop an arm64 instance under QEMU (needs qemu-user-static)
+	@$(TSX) test/arm64/main.ts
 
-test-first-steps: $(DEPS) ## the commands of the README, as printed, in fresh clones of the last commit
-	@$(TSX) scripts/test.ts first-steps
+##@ Benchmarks (see docs/benchmarks.md)
 
-installation: $(DEPS) ## controller and admission as installed, beside real API servers: rights, Helm, certificates, chaos
-	@$(TSX) scripts/test.ts installation
-
-changes: $(DEPS) ## end to end by the documentation: operations, drains, lost majorities, installation and removal
-	@$(TSX) scripts/test.ts changes
-
-failover: $(DEPS) ## N=20 times SIGKILL to the primary's mysqld (FAULT=pod-deleted, node-lost, node-drained) under 8 writers
+bench-failover-quick: $(DEPS) ## Kill the primary repeatedly under 8 writers and measure the downtime ## N=20 SEED= FAULT=pod-deleted|node-lost|node-drained (default: SIGKILL to mysqld)
 	@N=$(N) SEED=$(SEED) FAULT=$(FAULT) $(TSX) bench/failover.ts
 
-bench-failover: $(DEPS) ## docs/figures: N=100 of each fault, beside Group Replication (PEER_N, ROWS, PEERS, MINUTES, RESUME=1, KEEP=1); then each topology and proxy (FORMS=none)
+bench-ready-time: $(DEPS) ## Measure the time from kubectl apply to Ready ## N=3
+	@N=$(N) $(TSX) bench/ready.ts
+
+bench-quiet: $(DEPS) ## Measure the false failovers, CPU and memory of an idle cluster ## MINUTES=30
+	@MINUTES=$(MINUTES) $(TSX) bench/quiet.ts
+
+bench-soak: $(DEPS) ## Write under CPU pressure, count false failovers and verify every row on every instance ## MINUTES=120 CPU=90 (percent)
+	@$(TSX) bench/soak/main.ts
+
+bench-overload: $(DEPS) ## Measure how a cluster behaves under overload ## N= LOAD=scale-out|large-commits
+	@N=$(N) LOAD=$(LOAD) $(TSX) bench/overload.ts
+
+bench-many-users: $(DEPS) ## Measure the time until many MySQLUsers are Ready, and their idle cost ## N=500 MINUTES=2
+	@N=$(N) MINUTES=$(MINUTES) $(TSX) bench/manyUsers.ts
+
+bench-applications: $(DEPS) ## Record what MediaWiki and Graphite users see during a failover ## APPLICATION= SETTINGS= FAULT=; SANDBOX=1 connects through a real Service
+	@$(TSX) bench/applications/main.ts
+
+bench-migration: $(DEPS) ## Migrate MediaWiki from MySQL 8.0 while pages are being edited (no sandbox)
+	@$(TSX) bench/applications/moveIn.ts
+
+##@ Benchmarks that update docs/figures
+
+bench-failover: $(DEPS) ## Measure the downtime of each fault, compared with Group Replication ## N=100 PEER_N= ROWS= PEERS= MINUTES= RESUME=1 KEEP=1; FORMS=none skips topologies and proxies
 	@$(TSX) bench/trials/main.ts
 	@test "$(FORMS)" = none -o "$(KEEP)" = 1 || $(TSX) bench/topologies.ts failover
 
-bench-cost: $(DEPS) ## docs/figures: throughput and commit latency beside plain mysqlds and Group Replication; idle load; then each topology and proxy (FORMS=none)
+bench-cost: $(DEPS) ## Compare throughput, commit latency and idle load with plain MySQL and Group Replication ## FORMS=none skips topologies and proxies
 	@$(TSX) bench/cost/main.ts
 	@test "$(FORMS)" = none || $(TSX) bench/topologies.ts cost
 
-bench-topologies: $(DEPS) ## docs/figures: the rows of each topology and proxy alone, of both (FORM_N=5, FORM_ROWS, ROUNDS=5, MS=4000)
+bench-topologies: $(DEPS) ## Run only the topology and proxy parts of bench-failover and bench-cost ## FORM_N=5 FORM_ROWS= ROUNDS=5 MS=4000
 	@$(TSX) bench/topologies.ts
 
-bench-controller: $(DEPS) ## docs/figures: one controller with SIZES=10,100,1000 clusters, pods faked (MINUTES=1 of rest each); no sandbox
+bench-controller: $(DEPS) ## Measure one controller with many clusters and simulated pods (no sandbox) ## SIZES=10,100,1000 MINUTES=1 (idle time per size)
 	@$(TSX) bench/controller/main.ts
 
-bench-backup: $(DEPS) ## docs/figures: backups and restores of GIB=1,3,10 beside cp, their cost for clients, the archive; no sandbox
+bench-backup: $(DEPS) ## Measure backup, restore and archiving speed, and the effect on clients (no sandbox) ## GIB=1,3,10
 	@$(TSX) bench/backup/main.ts
 
-bench-logs: $(DEPS) ## docs/figures: statements a second with each of MySQL's logs (ROUNDS=20, MS=2000), and the agent's look at 10,000 digests; no sandbox
+bench-logs: $(DEPS) ## Measure the overhead of each MySQL log and of reading 10,000 digests (no sandbox) ## ROUNDS=20 MS=2000
 	@ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) bench/logs.ts
 
-bench-exporter: $(DEPS) ## docs/figures: what a look of Prometheus costs a primary with TABLES=10000 and USERS=500 (LOOKS=20, ROUNDS=4, MS=15000); no sandbox
+bench-exporter: $(DEPS) ## Measure the cost of a Prometheus scrape on the primary (no sandbox) ## TABLES=10000 USERS=500 LOOKS=20 (scrapes) ROUNDS=4 MS=15000
 	@TABLES=$(TABLES) USERS=$(USERS) LOOKS=$(LOOKS) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) bench/exporter.ts
 
-bench-day: $(DEPS) ## docs/figures: a day's logs and series of a cluster of three, and the CPU of watching it (WRITES=50, ROUNDS=4, MS=30000); no sandbox
+bench-day: $(DEPS) ## Measure a three-instance cluster's daily logs, metric series and monitoring CPU (no sandbox) ## WRITES=50 ROUNDS=4 MS=30000
 	@WRITES=$(WRITES) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) bench/day.ts
 
-dashboards: $(DEPS) ## docs/figures: the pictures of the dashboards, of a cluster that works and fails over; no sandbox
-	@PICTURES=1 node_modules/.bin/vitest run --project process-long test/process/long/monitoring.test.ts
+##@ Aliases
+# Earlier releases used these names. They keep working, but help does not list them.
 
-upgrade: $(DEPS) ## FROM=commit: that release, then this one over it, with a cluster that is written to: it may notice nothing
-	@FROM=$(FROM) $(TSX) bench/upgrade.ts
-
-quiet: $(DEPS) ## MINUTES=30 in which nothing happens: false failovers, CPU and memory of an idle cluster
-	@MINUTES=$(MINUTES) $(TSX) bench/quiet.ts
-
-soak: $(DEPS) ## MINUTES=120 of writes on a machine at CPU=90 percent: false failovers, and every row on every instance
-	@$(TSX) bench/soak/main.ts
-
-applications: $(DEPS) ## what people at MediaWiki and Graphite read while their primary fails over (APPLICATION=, SETTINGS=, FAULT=); SANDBOX=1: by the real Service
-	@$(TSX) bench/applications/main.ts
-
-applications-move: $(DEPS) ## MediaWiki is moved in from a MySQL 8.0 while people edit pages; no sandbox
-	@$(TSX) bench/applications/moveIn.ts
-
-ready-time: $(DEPS) ## N=3 times from kubectl apply to Ready
-	@N=$(N) $(TSX) bench/ready.ts
-
-arm64: $(DEPS) ## supervisor, agent and mysqld for arm64 start, take a write and stop, by qemu (apt-get install qemu-user-static): minutes
-	@$(TSX) test/arm64/main.ts
-
-many-users: $(DEPS) ## N=500 MySQLUsers in one file: until all are Ready, and what they cost at rest (MINUTES=2)
-	@N=$(N) MINUTES=$(MINUTES) $(TSX) bench/manyUsers.ts
-
-clean: ## what builds and measurements made (the cache outside the checkout stays)
-	rm -rf dist out
+sandbox: sandbox-up ## Alias
+status: sandbox-status ## Alias
+shell: sandbox-shell ## Alias
+mysql: sandbox-mysql ## Alias
+fault: sandbox-fault ## Alias
+unit: test-unit ## Alias
+long: test-long ## Alias
+process: test-process ## Alias
+series: test-series ## Alias
+e2e: test-e2e ## Alias
+changes: test-changes ## Alias
+installation: test-installation ## Alias
+upgrade: test-upgrade ## Alias
+console-test: test-console ## Alias
+dashboards: test-dashboards ## Alias
+sim: test-sim ## Alias
+fuzz: test-fuzz ## Alias
+faults: test-faults ## Alias
+backup-faults: test-backup-faults ## Alias
+proxy-faults: test-proxy-faults ## Alias
+sweep: test-sweep ## Alias
+statements: test-statements ## Alias
+arm64: test-arm64 ## Alias
+failover: bench-failover-quick ## Alias
+ready-time: bench-ready-time ## Alias
+quiet: bench-quiet ## Alias
+soak: bench-soak ## Alias
+many-users: bench-many-users ## Alias
+applications: bench-applications ## Alias
+applications-move: bench-migration ## Alias

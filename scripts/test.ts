@@ -3,7 +3,7 @@
  * even if one fails. The last line has the totals: `N passed, N failed`.
  */
 import { lastLine, summary, type Result } from "./test/counts";
-import { partsOf, type Step } from "./test/parts";
+import { listFeatureTestStages, partsOf, type Step } from "./test/parts";
 import { endWithUs } from "./test/run";
 import { fail } from "./fail";
 
@@ -12,13 +12,13 @@ const CI_MINUTES = 84;
 
 const minutesSince = (from: number): number => (Date.now() - from) / 60_000;
 
-async function main([name = "test"]: readonly string[]): Promise<void> {
-  const parts = partsOf(name);
+async function main([name = "test", feature = ""]: readonly string[]): Promise<void> {
+  const stages = name === "feature" ? listFeatureTestStages(feature) : partsOf(name);
   const from = Date.now();
   const left = (): number => (process.env["CI"] ? Math.max(0, CI_MINUTES - minutesSince(from)) : Infinity);
   endWithUs();
   const results: Result[] = [];
-  for (const steps of parts) {
+  for (const steps of stages) {
     const perform = steps.length > 1 ? performQuietly : performAloud;
     results.push(...(await Promise.all(steps.map((step) => perform(step, Math.min(step.minutes, left()))))));
   }

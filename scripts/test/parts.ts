@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { NODE } from "../../images/node";
 import { countsOf, failuresOf, listSkipped, type Outcome, type VitestReport } from "./counts";
 import { lastWords } from "./evidence";
+import { findFeatureTestFolders } from "./features";
 import { CHECKOUT } from "../lib/directories";
 import { run, type Words } from "./run";
 import { seriesFiles, type SeriesProject } from "./series";
@@ -160,4 +161,17 @@ export function partsOf(name: string): readonly (readonly Step[])[] {
   if (parts === undefined)
     throw new Error(`the test command must be one of ${Object.keys(COMMANDS).join(", ")}; got ${name}`);
   return parts.map((part) => PARTS[part]);
+}
+
+/** Lists the stages that run a feature's process and end-to-end tests. @throws Error if it is unknown. */
+export function listFeatureTestStages(feature: string): readonly (readonly Step[])[] {
+  const folders = findFeatureTestFolders(feature);
+  const needsHelm = folders.some(({ project }) => project === "changes");
+  return [
+    PARTS.sandbox,
+    ...(needsHelm ? [PARTS.helm] : []),
+    ...folders.map(({ project, folder }) =>
+      PARTS[project].map(({ minutes }) => vitest(project, minutes, [folder])),
+    ),
+  ];
 }
