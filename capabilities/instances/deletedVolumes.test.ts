@@ -1,7 +1,6 @@
 /**
- * Volumes that are deleted while their pods run, as `kubectl delete pvc` or a GitOps tool that prunes does
- * it: Kubernetes keeps them until the pods end. Nothing that the controller does may end the last copy of the
- * data.
+ * Tests volumes that are deleted while in use, which Kubernetes keeps until their pods terminate. The
+ * controller must never destroy the last copy of the data.
  */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -15,10 +14,10 @@ beforeEach(() => {
 
 const settle = () => w.settle();
 
-describe("of three instances", () => {
+describe("deleted volumes in a cluster of three", () => {
   beforeEach(() => w.ready());
 
-  test("it is told at once, by name and with what comes next, in one event", async () => {
+  test("are reported immediately, with the next step, in one event", async () => {
     w.deleteVolumes("shop-1");
     await w.run();
     const message = expect.stringMatching(/^Deleted while in use: data-shop-1-0; it goes with its pod\. /);
@@ -43,15 +42,18 @@ describe("of three instances", () => {
         ...["transfer shop-0", "delete Pod retail/shop-0-0"],
       ],
     ],
-  ])("%s: replaced one by one, the primary after a hand-over", async (_, volumes, expected) => {
-    w.deleteVolumes(...volumes);
-    expect(await settle()).toEqual(expected);
-    expect(w.lost()).toEqual([]);
-    expect(w.condition("StorageHealthy").status).toBe("True");
-    expect(w.cluster().status?.phase).toBe("Ready");
-  });
+  ])(
+    "are replaced one at a time, with a switchover before the primary (%s)",
+    async (_, volumes, expected) => {
+      w.deleteVolumes(...volumes);
+      expect(await settle()).toEqual(expected);
+      expect(w.lost()).toEqual([]);
+      expect(w.condition("StorageHealthy").status).toBe("True");
+      expect(w.cluster().status?.phase).toBe("Ready");
+    },
+  );
 
-  test("while one of them is replaced the others are fewer, and still nobody is asked to add any", async () => {
+  test("do not trigger advice to scale out while a replacement temporarily reduces the voters", async () => {
     w.deleteVolumes("shop-1");
     const { configuration, quorum, ...leader } = w.agents.members.get("shop-0")!;
     const voters = configuration!.voters.slice(0, 2);
@@ -64,20 +66,20 @@ describe("of three instances", () => {
     expect(w.condition("StorageHealthy").message).toContain("Each instance gets a new one");
   });
 
-  test("also where a person restarts pods (update.strategy onDelete)", async () => {
+  test("are replaced even with update.strategy: onDelete", async () => {
     w.change({ update: { strategy: "onDelete" } });
     w.answer();
     w.deleteVolumes("shop-1");
     expect(await settle()).toEqual(["delete Pod retail/shop-1-0"]);
   });
 
-  test("a claim that is gone, since somebody took its finalizer away, counts as deleted", async () => {
+  test("include a claim that is gone because its finalizer was removed", async () => {
     w.kube.objects.delete("PersistentVolumeClaim retail/data-shop-1-0");
     await w.run();
     expect(w.condition("StorageHealthy").reason).toBe("Deleted");
   });
 
-  test("while another member is away nobody is taken", async () => {
+  test("are not replaced while another member is unavailable", async () => {
     w.deleteVolumes("shop-1", "shop-0");
     w.agents.members.delete("shop-2");
     const { quorum } = w.agents.members.get("shop-0")!;
@@ -87,7 +89,7 @@ describe("of three instances", () => {
     expect(w.cluster().status?.rollout?.waitingFor).toContain("shop-2");
   });
 
-  test("a pod that does not start is not taken for another, where its volume is the last copy", async () => {
+  test("prevent the replacement of a failing pod that holds the last copy", async () => {
     w.deleteVolumes(...VOTERS);
     w.agents.members.clear();
     const pod = w.kube.find("Pod retail/shop-0-0")!;
@@ -100,13 +102,13 @@ describe("of three instances", () => {
   });
 });
 
-describe("where nobody can be spared", () => {
+describe("deleted volumes in a cluster that cannot lose a voter", () => {
   const advice = "kubectl scale mysql shop --replicas=3";
 
   test.each<[string, MySQLClusterSpec]>([
     ["one instance", { instances: 1 }],
     ["two without a witness", { instances: 2 }],
-  ])("%s: nothing ends its pods, not even a change, a drain or a stop", async (_, spec) => {
+  ])("block restarts, drains and stops with %s", async (_, spec) => {
     await w.ready(spec, VOTERS.slice(0, spec.instances));
     w.deleteVolumes(...w.names());
     w.change({ ...spec, config: { innodb_page_cleaners: 2 } });
@@ -122,10 +124,10 @@ describe("where nobody can be spared", () => {
     expect(w.away()).toEqual([]);
     expect(w.condition("Reconciling").message).toContain("Set spec.stopped: false");
     const told = w.agents.intents.get("shop-0-0.shop-instances.retail.svc")?.at(-1);
-    expect(told?.stopped).toBeUndefined(); // It serves on.
+    expect(told?.stopped).toBeUndefined(); // The cluster keeps serving.
   });
 
-  test("with more instances it goes on by itself", async () => {
+  test("are replaced automatically after a scale-out", async () => {
     await w.ready({ instances: 1 }, ["shop-0"]);
     w.deleteVolumes("shop-0");
     await w.run();

@@ -1,4 +1,4 @@
-/** What the pods of an encrypted cluster have besides. Pure. */
+/** The additional environment and volumes of an encrypted cluster's pods. */
 import type { V1EnvVar } from "@kubernetes/client-node";
 import type { SpecMember } from "../../api/kinds/members";
 import { POD_ENV, type EncryptionEnv } from "../../api/wire/paths";
@@ -11,7 +11,7 @@ interface EncryptionParts {
   readonly volumes: readonly PodVolumes[];
 }
 
-/** Nothing for a witness, which has no data, and for all other clusters: their pods stay as they are. */
+/** Adds nothing for an unencrypted cluster, or for a witness, which has no data. */
 export function encryptionParts({ spec }: Cluster, { kind }: SpecMember): EncryptionParts {
   if (spec.encryption === undefined || kind === "witness") return { env: [], volumes: [] };
   const { keyring, binlog = true } = spec.encryption;

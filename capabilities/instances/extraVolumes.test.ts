@@ -1,4 +1,3 @@
-/** Volumes beside the data: made before their pods, grown by the spec, and gone only with their instance. */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { membersOf } from "../../api/kinds/members";
@@ -20,7 +19,7 @@ async function ready(spec: MySQLClusterSpec): Promise<PlayedCluster> {
   return made;
 }
 
-test("each instance has its own, and its pod mounts it", async () => {
+test("creates and mounts an extra volume for each instance", async () => {
   const w = await ready({ storage: { extra: [logs()] } });
   expect(claims(w)).toEqual(expect.arrayContaining(CLAIMS));
   const set = w.kube.find<StatefulSet>("StatefulSet retail/shop-1");
@@ -29,7 +28,7 @@ test("each instance has its own, and its pod mounts it", async () => {
   expect(containers[0]?.volumeMounts).toContainEqual({ name: "logs", mountPath: "/logs" });
 });
 
-test("it grows by the spec, and the status tells how far it is", async () => {
+test("expands an extra volume and reports the progress", async () => {
   const w = await ready({ storage: { extra: [logs()] } });
   w.expand();
   w.change({ storage: { extra: [logs("40Gi")] } });
@@ -40,7 +39,7 @@ test("it grows by the spec, and the status tells how far it is", async () => {
   expect(w.condition("Reconciling").message).toContain("Volume logs of shop-0 grows from 20Gi to 40Gi");
 });
 
-test("it stays when the spec names it no more, and comes back when somebody has deleted it", async () => {
+test("recreates a deleted extra volume, and keeps one that is removed from the spec", async () => {
   const w = await ready({ storage: { extra: [logs()] } });
   await w.kube.delete({
     apiVersion: "v1",
@@ -55,7 +54,7 @@ test("it stays when the spec names it no more, and comes back when somebody has 
   expect(claims(w)).toEqual(expect.arrayContaining(CLAIMS));
 });
 
-test("a witness has none: it writes no logs", () => {
+test("creates no extra volume for a witness", () => {
   const cluster = defaulted(sample({ instances: 2, witness: {}, storage: { extra: [logs()] } }));
   const made = missingClaims(cluster, membersOf(cluster), []);
   expect(made.map(({ metadata }) => metadata.name)).toEqual(CLAIMS.slice(0, 2));

@@ -1,7 +1,7 @@
 /**
- * The claims of `spec.storage.extra`. No template of a StatefulSet makes them: Kubernetes lets nobody change
- * those, and there is no data on these volumes that a pod must not begin without. Each is made once, before
- * the pod that mounts it; then it only grows (storage/). What the spec no longer names stays.
+ * The claims for `spec.storage.extra`. They are created directly, because a StatefulSet's claim templates are
+ * immutable and these volumes hold nothing that a pod needs in order to start. Each is created once, before
+ * its pod, and afterwards only expanded (storage/). A claim that is removed from the spec is kept.
  */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { clusterLabels, LABEL } from "../../api/kinds/labels";
@@ -17,7 +17,7 @@ import type { Kube } from "../../kube/port";
 const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
 const COMPONENT = "extra";
 
-/** Where the pod of a member finds them; a witness writes no logs. Pure. */
+/** A witness writes no logs, so it has no extra volumes. */
 export function extraFolders({ spec }: Cluster, { name: instance, kind }: SpecMember): readonly PodVolumes[] {
   if (kind === "witness") return [];
   return extraVolumes(spec.storage).map(({ name, mountPath }) => {
@@ -26,7 +26,6 @@ export function extraFolders({ spec }: Cluster, { name: instance, kind }: SpecMe
   });
 }
 
-/** Those that are not there yet. Pure. */
 export function missingClaims(
   cluster: Cluster,
   members: readonly SpecMember[],
@@ -60,7 +59,7 @@ const labelsOf = (cluster: string, instance: string): Record<string, string> => 
   [LABEL.member]: instance,
 });
 
-/** Those of an instance that goes with its volumes. */
+/** Used when an instance is removed together with its volumes. */
 export async function deleteExtraClaims(
   kube: Pick<Kube, "list" | "delete">,
   { metadata: { name, namespace } }: Pick<Cluster, "metadata">,

@@ -1,10 +1,10 @@
-/** A fence is an instance's, not its name's: one that comes back under it later begins anew. */
+/** Removes the fences of deleted instances, so that a later instance with the same name is not fenced. */
 import { fencesOf, formatFences } from "../../api/kinds/fences";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { refOf } from "../../kube/objects";
 import type { Context } from "../run/context";
 
-/** Whoever writes the cluster at this moment goes first: the next run comes again. */
+/** A concurrent write to the cluster causes a conflict, and the next reconcile retries. */
 export async function forgetFences({ kube, cluster, observed }: Context): Promise<void> {
   const { instances } = observed;
   const fences = Object.entries(fencesOf(cluster));

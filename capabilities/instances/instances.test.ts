@@ -22,15 +22,15 @@ function built(spec: MySQLClusterSpec = {}, name = "shop-0", uid?: string) {
   return statefulSet({ cluster, member, options, settings });
 }
 
-test("the StatefulSet of an instance of the smallest cluster", () => {
+test("builds the StatefulSet for a default cluster", () => {
   expectGolden([built()], golden("smallest.yaml"));
 });
 
-test("a member of a group: its agent is told so, and nothing else differs", () => {
+test("changes only the agent's topology setting for Group Replication", () => {
   expectGolden([built({ topology: "group" })], golden("group.yaml"));
 });
 
-test("the same without an image of ours: its programs come from a ConfigMap", () => {
+test("loads the bundles from a ConfigMap when there is no Porpoise image", () => {
   const cluster = sample();
   const [member] = membersOf(cluster);
   const packages = [{ name: "agent", digest: "ab".repeat(32), pieces: 1 }] as const;
@@ -42,7 +42,7 @@ test("the same without an image of ours: its programs come from a ConfigMap", ()
   );
 });
 
-test("the user's fields reach the pod", () => {
+test("applies the user's settings to the pod", () => {
   const spec: MySQLClusterSpec = {
     version: "9.7.4",
     image: "example/mysql:9.7.4",
@@ -66,7 +66,7 @@ test("the user's fields reach the pod", () => {
   expectGolden([built(spec, "shop-2")], golden("full.yaml"));
 });
 
-test("an encrypted cluster's pod has the user's key, and memory for those that it closes; its witness has neither", () => {
+test("mounts the encryption key and an in-memory keyring, except on the witness", () => {
   const spec: MySQLClusterSpec = {
     instances: 2,
     witness: {},
@@ -76,7 +76,7 @@ test("an encrypted cluster's pod has the user's key, and memory for those that i
   expect(built(spec, "shop-witness")).toEqual(built({ instances: 2, witness: {} }, "shop-witness"));
 });
 
-test("a ResourceQuota takes every container: each has all limits, but mysqld, which has those that its user gave it", () => {
+test("sets limits on every container, but only the user's limits on mysqld", () => {
   const limitsOf = (name: string, spec: MySQLClusterSpec = {}) => {
     const { initContainers = [], containers = [] } = built(spec, name).spec?.template.spec ?? {};
     return [...initContainers, ...containers].map(({ resources }) => resources?.limits);
@@ -90,7 +90,7 @@ test("a ResourceQuota takes every container: each has all limits, but mysqld, wh
   expect(limitsOf("shop-witness", { instances: 2, witness: {} })).toEqual([small, small]);
 });
 
-test("a witness has no mysqld: a small volume, small resources, its role; the user's word on its pod", () => {
+test("gives a witness a small volume, small resources, its role and its own pod settings", () => {
   const pod = { antiAffinity: "required" as const, nodeSelector: { zone: "c" } };
   const spec: MySQLClusterSpec = {
     instances: 2,
@@ -117,14 +117,17 @@ test("a read replica has its pool's resources, volume and my.cnf", () => {
   expectGolden([built(spec, "shop-reports-1")], golden("pool.yaml"));
 });
 
-describe("the user's own affinity is added to that of antiAffinity", () => {
+describe("the user's affinity", () => {
   const [must, may] = [
     "requiredDuringSchedulingIgnoredDuringExecution",
     "preferredDuringSchedulingIgnoredDuringExecution",
   ] as const;
   const term = { labelSelector: { matchLabels: { app: "batch" } }, topologyKey: "kubernetes.io/hostname" };
   const nodeAffinity = { [must]: { nodeSelectorTerms: [] } };
-  /** How many terms the pod has in each list, and whether the user's is the last of one. */
+  /**
+   * Returns the number of required and preferred terms, and whether the user's term comes last in either
+   * list.
+   */
   const termsOf = (antiAffinity: "none" | "preferred" | "required", own: object) => {
     const pod = { antiAffinity, affinity: { nodeAffinity, podAntiAffinity: own as Record<string, unknown> } };
     const { affinity } = built({ pod }).spec?.template.spec ?? {};
@@ -141,7 +144,7 @@ describe("the user's own affinity is added to that of antiAffinity", () => {
     ["required", { [must]: [term] }, [2, 0, true]],
     ["required", { [may]: [{ weight: 1, podAffinityTerm: term }] }, [1, 1, true]],
     ["required", {}, [1, 0, false]],
-  ] as const)("%s and %j", (antiAffinity, own, terms) => {
+  ] as const)("is merged with antiAffinity: %s, given %j", (antiAffinity, own, terms) => {
     expect(termsOf(antiAffinity, own)).toEqual(terms);
   });
 });
@@ -162,13 +165,13 @@ test.each<[string, MySQLClusterSpec, MySQLClusterSpec, boolean]>([
   ["the version, from the series to its patch", {}, { version: "9.7.4" }, true],
   ["the version, to another series", {}, { version: "10.7" }, false],
   ["a toleration", {}, { pod: { tolerations: [{ key: "db" }] } }, false],
-])("the revision after a change of %s: the same is %s", (_, before, after, same) => {
+])("changes the pod revision only if a restart is needed: %s", (_, before, after, same) => {
   const revision = (spec: MySQLClusterSpec) =>
     built(spec).spec?.template.metadata?.annotations?.["porpoise.dev/revision"];
   expect(revision(before) === revision(after)).toBe(same);
 });
 
-test("a release of ours is no revision: it restarts no MySQL", () => {
+test("keeps the pod revision across a Porpoise upgrade, so that MySQL is not restarted", () => {
   const cluster = sample();
   const other = {
     ...settings,
@@ -177,12 +180,12 @@ test("a release of ours is no revision: it restarts no MySQL", () => {
   expect(templateRevision({ cluster, settings: other })).toBe(templateRevision({ cluster, settings }));
 });
 
-test("what the pods may do, and no more", () => {
+test("grants the pods only the expected permissions", () => {
   const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
   expectGolden(access(place, { instances: ["shop-0", "shop-1", "shop-2"] }), golden("access.yaml"));
 });
 
-test("a volume claim that exists is sent as it is: Kubernetes refuses a changed one", () => {
+test("keeps an existing claim template, which Kubernetes does not allow to change", () => {
   const before = built({ storage: { size: "10Gi" } });
   const cluster = sample({ storage: { size: "20Gi", storageClass: "other" } });
   const [member] = membersOf(cluster);
@@ -212,15 +215,18 @@ test.each([
   { voters: 2, maxUnavailable: 0, stay: 2 },
   { voters: 3, maxUnavailable: 0, stay: 3 },
   { voters: 3, maxUnavailable: 9, stay: 0 },
-])("$voters voters, $maxUnavailable may be away: $stay must stay", ({ voters, maxUnavailable, stay }) => {
-  const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
-  // A number that must stay holds whether the missing one's pod exists or not; maxUnavailable does not.
-  const { spec } = disruptionBudget(place, { voters, maxUnavailable });
-  expect(spec).toMatchObject({ minAvailable: stay });
-  expect(spec?.maxUnavailable).toBeUndefined();
-});
+])(
+  "sets minAvailable to $stay for $voters voters and maxUnavailable $maxUnavailable",
+  ({ voters, maxUnavailable, stay }) => {
+    const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
+    // Unlike maxUnavailable, minAvailable also works when a member's pod does not exist.
+    const { spec } = disruptionBudget(place, { voters, maxUnavailable });
+    expect(spec).toMatchObject({ minAvailable: stay });
+    expect(spec?.maxUnavailable).toBeUndefined();
+  },
+);
 
-test("drains of read replicas are nobody's loss: the budget leaves them out", () => {
+test("excludes read replicas from the disruption budget", () => {
   const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
   const budget = disruptionBudget(place, { voters: 3, maxUnavailable: 1, pools: ["reports"] });
   expect(budget.spec?.selector?.matchExpressions).toEqual([
@@ -258,7 +264,7 @@ test.each([
     reason: undefined,
   },
   { name: "nothing known", status: undefined, reason: undefined },
-])("a pod's trouble: $name", ({ status, reason }) => {
+])("classifies a pod problem: $name", ({ status, reason }) => {
   expect(podTrouble({ status: status as never })?.reason).toBe(reason);
 });
 

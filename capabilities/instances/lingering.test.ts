@@ -1,4 +1,4 @@
-/** A side-car that does not end holds its pod for seconds, not for MySQL's whole grace period. */
+/** A sidecar that does not exit must delay its pod for seconds, not for MySQL's whole grace period. */
 import { expect, test } from "vitest";
 import type { Pod } from "../../kube/objects";
 import { PlayedCluster } from "../../testkit/controller/playedCluster";
@@ -27,9 +27,9 @@ test.each<[string, Pod, boolean]>([
   ],
   ["nobody has asked the pod to go", pod([ended, runs("tail")], { deletionTimestamp: undefined }), false],
   ["it was told already", pod([ended, runs("tail")], { deletionGracePeriodSeconds: 1 }), false],
-])("%s", (_, one, is) => expect(isLingering(one, now)).toBe(is));
+])("decides whether a pod is lingering when %s", (_, one, is) => expect(isLingering(one, now)).toBe(is));
 
-test("the controller shortens the time of such a pod, and of no other", async () => {
+test("shortens the grace period of lingering pods only", async () => {
   const w = new PlayedCluster();
   await w.ready();
   const stored = w.kube.find<Pod>("Pod retail/shop-2-0")!;

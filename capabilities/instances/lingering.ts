@@ -1,17 +1,16 @@
 /**
- * Pods whose MySQL has ended, and which a container beside it keeps: one that does not hear SIGTERM, as most
- * shells. Kubernetes would wait for the whole grace period, which is MySQL's; so long the cluster lacks a
- * member, and a rolling restart waits.
+ * Shortens the termination of pods in which MySQL has exited but a sidecar ignores SIGTERM, as most shells
+ * do. Kubernetes would otherwise wait for MySQL's whole grace period, leaving the cluster a member short and
+ * delaying a rolling restart.
  */
 import { refOf, type Pod } from "../../kube/objects";
 import type { Context } from "../run/context";
 
-/** For what it has to write down: a shipper of logs sends the last ones when MySQL has ended. */
+/** Gives a sidecar, such as a log shipper, time to flush after MySQL has exited. */
 const PATIENCE_MS = 10_000;
-/** Not 0: that would forget the pod while it may still run. */
+/** A grace period of 0 would remove the pod object while its containers may still be running. */
 const GRACE_SECONDS = 1;
 
-/** Whether nothing but such containers keeps the pod. Pure. */
 export function isLingering({ metadata, status }: Pod, now: Date): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata;
   if (deletionTimestamp === undefined || deletionGracePeriodSeconds <= GRACE_SECONDS) return false;

@@ -1,12 +1,10 @@
-/**
- * Secrets that the spec names and that are not there: admission may not ask for them, so the status says it.
- */
+/** Admission cannot read the Secrets that the spec refers to, so the status must report missing ones. */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { sample } from "../../testkit/controller/fakes";
 import { PlayedCluster } from "../../testkit/controller/playedCluster";
 
-/** A new cluster whose pods wait for this reason. */
+/** Creates a cluster whose containers are waiting with this reason. */
 async function waiting(spec: MySQLClusterSpec, reason: string, message: string): Promise<PlayedCluster> {
   const w = new PlayedCluster();
   w.kube.put(sample(spec));
@@ -21,7 +19,7 @@ async function waiting(spec: MySQLClusterSpec, reason: string, message: string):
   return w;
 }
 
-test("of an environment variable", async () => {
+test("reports a missing Secret that an environment variable refers to", async () => {
   const valueFrom = { secretKeyRef: { name: "dsn", key: "url" } };
   const spec = { pod: { env: [{ name: "DSN", valueFrom }] } };
   const w = await waiting(spec, "CreateContainerConfigError", 'secret "dsn" not found');
@@ -32,7 +30,7 @@ test("of an environment variable", async () => {
   });
 });
 
-test("of a registry, where the image does not come", async () => {
+test("reports missing image pull Secrets when a pull fails", async () => {
   const spec = { imagePullSecrets: [{ name: "registry" }, { name: "mirror" }] };
   const w = await waiting(spec, "ErrImagePull", "401 Unauthorized");
   const stalled = () => w.condition("Stalled");

@@ -1,4 +1,4 @@
-/** One instance as Kubernetes has it. Pure. */
+/** Reads a member's state from its StatefulSet and pod. */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { VOTERS, WITNESS, type GroupName, type MemberKind, type SpecMember } from "../../api/kinds/members";
 import { ordinalOf } from "../../api/kinds/names";
@@ -9,16 +9,14 @@ import { podTrouble } from "../cluster/podTrouble";
 import type { ObservedInstance } from "../cluster/instance";
 import { askedSize, sizeOf } from "../cluster/sizing";
 
-/** Who a StatefulSet that the spec does not name any more was, by its labels. */
+/** Uses the labels, so it also works for a member that is no longer in the spec. */
 export function leftover(c: string, { metadata }: StatefulSet): SpecMember {
   const group: GroupName = metadata.labels?.[LABEL.pool] ?? VOTERS;
   const kind: MemberKind = group === VOTERS ? "voter" : group === WITNESS ? "witness" : "learner";
   return { name: metadata.name, kind, group, ordinal: ordinalOf(c, metadata.name) ?? 0, delay: "0s" };
 }
 
-/**
- * Whether Kubernetes has seen the StatefulSet as it is wanted, so that a pod made now is of that template.
- */
+/** Checks that Kubernetes has observed the desired template, so that a new pod will use it. */
 export function isSettled(existing: StatefulSet | undefined, revision: string): boolean {
   const { metadata, spec, status } = existing ?? {};
   const own = spec?.template.metadata?.annotations?.[ANNOTATION.revision];
@@ -28,13 +26,12 @@ export function isSettled(existing: StatefulSet | undefined, revision: string): 
 export const findPod = (name: string, pods: readonly Pod[]): Pod | undefined =>
   pods.find((pod) => pod.metadata.labels?.[LABEL.member] === name);
 
-/** UID of the StatefulSet that made the member's pod; undefined = there is no pod, or nobody owns it. */
+/** Returns the UID of the StatefulSet that owns the member's pod, if any. */
 export const controllerOf = (name: string, pods: readonly Pod[]): string | undefined =>
   findPod(name, pods)?.metadata.ownerReferences?.find(({ controller }) => controller)?.uid;
 
 type PodFacts = NonNullable<ObservedInstance["pod"]>;
 
-/** The pod's part of what is known of a member. */
 export function podOf(name: string, pods: readonly Pod[]): ObservedInstance["pod"] {
   const found = findPod(name, pods);
   if (!found) return undefined;
@@ -69,7 +66,7 @@ function timesOf({ metadata, status }: Pod): Pick<PodFacts, "createdAt" | "ready
 
 function mysqlOf(pod: Pod): Pick<PodFacts, "image" | "memoryBytes"> {
   const image = pod.spec?.containers?.find(({ name }) => name === "mysql")?.image;
-  // What the container has; of an older kubelet, which does not say, what it was made with.
+  // Older kubelets do not report the actual resources, so the spec is the fallback.
   const memoryBytes = memoryIn(sizeOf(pod) ?? askedSize(pod) ?? {});
   return { ...(image !== undefined && { image }), ...(memoryBytes !== undefined && { memoryBytes }) };
 }

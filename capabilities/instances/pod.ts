@@ -1,4 +1,4 @@
-/** The pod of one instance (architecture.md, Instances). Pure. */
+/** Builds a member's pod template (architecture.md, Instances). */
 import { createHash } from "node:crypto";
 import type {
   V1EmptyDirVolumeSource,
@@ -31,40 +31,39 @@ import { encryptionParts } from "./encryption";
 import { extraFolders } from "./extraVolumes";
 import { dataFolder } from "./podData";
 
-/** Room for a dump that somebody makes in the pod. */
+/** Leaves space for a dump that a user creates in the pod. */
 const TMP_LIMIT = "10Gi";
 
 export interface InstanceInput {
-  /** As it is for the member's group (groupCluster). */
+  /** The cluster with the settings of the member's group (resolveClusterForGroup). */
   readonly cluster: Cluster;
   readonly member: SpecMember;
   readonly options: Options;
   readonly settings: Settings;
-  /** Pods it is to have: none in a stopped cluster. Absent = 1. */
+  /** Defaults to 1, and is 0 in a stopped cluster. */
   readonly replicas?: number;
 }
 
-/** Labels that select this one instance's pod; never changed (a StatefulSet's selector is immutable). */
+/** These labels must never change, because a StatefulSet's selector is immutable. */
 export function instanceSelector(cluster: string, instance: string): Record<string, string> {
   return { [LABEL.cluster]: cluster, [LABEL.member]: instance };
 }
 
-/** Labels of a member's StatefulSet and pod. */
+/** Used on both the StatefulSet and the pod. */
 export function memberLabels(c: string, { name, group }: SpecMember): Record<string, string> {
   const pool: Record<string, string> = group === VOTERS ? {} : { [LABEL.pool]: group };
   return { ...clusterLabels(c, "instance"), ...instanceSelector(c, name), ...pool };
 }
 
 /**
- * Short name for what the user decides of a pod: a pod of another revision is restarted. Our own part (the
- * agent's image, probes, mounts) is not in it: a release of Porpoise restarts no MySQL.
+ * Hashes the user-controlled parts of the pod. A pod with another revision is restarted. The agent's image,
+ * probes and mounts are excluded, so that upgrading Porpoise does not restart MySQL.
  */
 export function templateRevision({ cluster, settings }: Pick<InstanceInput, "cluster" | "settings">): string {
   const text = templateText(cluster.spec, imageOf("engine", cluster.spec, settings.images));
   return createHash("sha256").update(text).digest("hex").slice(0, 10);
 }
 
-/** The pod template. */
 export function podTemplate(input: InstanceInput): V1PodTemplateSpec {
   const { cluster, member, settings } = input;
   const { pod } = cluster.spec;
@@ -88,8 +87,8 @@ export function podTemplate(input: InstanceInput): V1PodTemplateSpec {
 }
 
 /**
- * Spread over nodes by preference, unless the user says otherwise: voters and witness together, each pool by
- * itself.
+ * By default, prefers to spread members across nodes: the voters and witness as one set, and each pool
+ * separately.
  */
 function scheduling({ cluster, member }: InstanceInput): Pick<PodRecipe, "affinity" | "options"> {
   const { metadata, spec } = cluster;
@@ -101,8 +100,8 @@ function scheduling({ cluster, member }: InstanceInput): Pick<PodRecipe, "affini
     labelSelector: member.kind === "learner" ? pooled : voting,
     topologyKey: pod.topologyKey,
   };
-  // A node that is full or lacks the image would else outweigh the wish to be apart. It stays a wish: one
-  // node will do.
+  // Without a spread constraint, free resources and cached images can outweigh the preferred anti-affinity.
+  // It is only a preference, so a single node still works.
   const spread = { ...term, maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" } as const;
   const topologySpreadConstraints =
     pod.topologySpreadConstraints ?? (pod.antiAffinity === "preferred" ? [spread] : undefined);
@@ -117,10 +116,10 @@ function scheduling({ cluster, member }: InstanceInput): Pick<PodRecipe, "affini
   return { affinity, options: { ...pod, topologySpreadConstraints } };
 }
 
-/** Of a V1PodAntiAffinity, by its two lists. */
+/** The required and preferred lists of a V1PodAntiAffinity. */
 type Terms = Readonly<Record<string, readonly unknown[]>>;
 
-/** Our terms and then the user's, list by list: all of them hold. */
+/** Appends the user's terms to each list, so that all of them apply. */
 function joined(ours: Terms, own: Readonly<Record<string, unknown>> = {}): V1PodAntiAffinity {
   const lists = Object.entries(ours).map(([when, terms]) => [when, [...terms].concat(own[when] ?? [])]);
   return { ...own, ...Object.fromEntries(lists) } as V1PodAntiAffinity;
@@ -142,11 +141,11 @@ function mysqlContainer(input: InstanceInput): ContainerRecipe {
     ],
     resources: member.kind === "witness" ? limited(own) : own,
     probes: {
-      // The agent says early that it lives; a first start copies nothing and waits for nobody.
+      // The agent reports liveness early, without waiting for a clone or for other members.
       startupProbe: probe("/livez", { periodSeconds: 1, timeoutSeconds: 1, failureThreshold: 300 }),
       // The supervisor restarts an agent and the election replaces a primary long before this.
       livenessProbe: probe("/livez", { periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 12 }),
-      // Shown, counted by the disruption budget; the data Services do not depend on it.
+      // Readiness is displayed and counts for the disruption budget. The data Services do not depend on it.
       readinessProbe: probe("/readyz", { periodSeconds: 1, timeoutSeconds: 1, failureThreshold: 3 }),
     },
     volumes: [...volumes(input), ...encryption.volumes, ...extraFolders(cluster, member)],
@@ -181,7 +180,7 @@ function environment({ cluster, member }: InstanceInput): V1EnvVar[] {
     podField(POD_ENV.pod, "metadata.name"),
     podField(POD_ENV.podIp, "status.podIP"),
     podField(POD_ENV.node, "spec.nodeName"),
-    // Not by the downward API: without a limit that would be the node's memory.
+    // The downward API would report the node's memory if the container has no limit.
     { name: POD_ENV.memory, value: String(memoryBytes(cluster)) },
     {
       name: POD_ENV.shutdownLimit,
@@ -191,14 +190,16 @@ function environment({ cluster, member }: InstanceInput): V1EnvVar[] {
 }
 
 /**
- * Some seconds less than the pod has: its supervisor ends what is left, and itself, before the kubelet kills.
+ * Slightly shorter than the grace period, so that the supervisor stops everything before the kubelet kills
+ * it.
  */
 const shutdownLimitMs = (graceSeconds: number): number =>
   1_000 * graceSeconds - Math.min(5_000, 200 * graceSeconds);
 
 /**
- * The node's disk. Nothing of ours grows there (agent/mysqld/spill.ts); what people put there by hand costs
- * them the pod, and not their neighbours'. Unless they told mysqld to write there.
+ * The temporary directory is on the node's disk, and Porpoise writes nothing large there
+ * (agent/mysqld/spill.ts). The size limit evicts this pod, instead of its neighbours, if a user fills it.
+ * There is no limit if a MySQL option points to the directory.
  */
 function temporary(options: Options): V1EmptyDirVolumeSource {
   const isUsed = Object.values(options).some((value) => value.startsWith(POD_PATHS.tmp));

@@ -1,6 +1,6 @@
 /**
- * Data in the pods (`spec.storage.emptyDir`): whole runs of the controller. Each pod that is made anew is
- * another member, without data and without a vote.
+ * Tests full reconciles with `spec.storage.emptyDir`, where each recreated pod is a new member without data
+ * or a vote.
  */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -14,7 +14,7 @@ const IN_PODS: MySQLClusterSpec = { storage: { emptyDir: {} } };
 const RESTARTING: MySQLClusterSpec = { ...IN_PODS, config: { innodb_page_cleaners: 2 } };
 
 class PlayedPods extends PlayedVolumes {
-  /** With its pod each of them has lost its data. */
+  /** Every member whose pod is gone has lost its data. */
   override lost(): readonly string[] {
     return this.away();
   }
@@ -28,7 +28,7 @@ class PlayedPods extends PlayedVolumes {
     for (let i = 0; i < count; i++) await this.run();
   }
 
-  /** The leader hears no more than two of three. */
+  /** Makes a member unresponsive, so that the leader counts two of three voters. */
   lose(name: string): void {
     const leader = this.agents.members.get(this.leader)!;
     this.agents.members.set(this.leader, { ...leader, quorum: { ...leader.quorum!, alive: 2 } });
@@ -41,10 +41,10 @@ beforeEach(() => {
   w = new PlayedPods();
 });
 
-describe("of three instances", () => {
+describe("an emptyDir cluster of three", () => {
   beforeEach(() => w.ready(IN_PODS));
 
-  test("no volume is claimed, and none is missed", async () => {
+  test("has no volume claims, and reports healthy storage", async () => {
     await w.runs(2);
     expect(w.kube.all("PersistentVolumeClaim")).toEqual([]);
     const [set] = w.kube.all("StatefulSet") as StatefulSet[];
@@ -57,7 +57,7 @@ describe("of three instances", () => {
     );
   });
 
-  test("a change restarts one after the other, the primary after a hand-over", async () => {
+  test("restarts one pod at a time, with a switchover before the primary", async () => {
     w.change(RESTARTING);
     w.answer();
     expect(await w.settle()).toEqual([
@@ -67,7 +67,7 @@ describe("of three instances", () => {
     expect(w.cluster().status?.phase).toBe("Ready");
   });
 
-  test("while one is away nobody else may go: not by a change, not by a drain", async () => {
+  test("blocks restarts and drains while a member is unavailable", async () => {
     await w.runs(2);
     expect(w.budget()).toBe(2);
     w.change(RESTARTING);
@@ -80,7 +80,7 @@ describe("of three instances", () => {
     await w.run();
   });
 
-  test("a stop that no webhook has refused ends no pod", async () => {
+  test("keeps its pods despite a stop request that bypassed admission", async () => {
     w.change({ ...IN_PODS, stopped: true });
     w.answer();
     await w.runs();
@@ -88,7 +88,7 @@ describe("of three instances", () => {
     expect(w.condition("Reconciling").message).toContain("the data are in the pods and would be lost");
   });
 
-  test("an instance that is not wanted any more goes with its data", async () => {
+  test("deletes an instance's data on scale-in", async () => {
     w.change({ ...IN_PODS, instances: 2 });
     w.serve(["shop-0", "shop-1"]);
     w.agents.members.delete("shop-2");
@@ -98,7 +98,7 @@ describe("of three instances", () => {
     expect(w.events("MemberRemoved")).toEqual([message]);
   });
 
-  test("an instance is rebuilt by another pod", async () => {
+  test("rebuilds an instance by replacing its pod", async () => {
     w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
     await w.run();
     expect(w.deleted("PersistentVolumeClaim")).toEqual([]);
@@ -109,7 +109,7 @@ describe("of three instances", () => {
     expect(w.deleted("Pod")).toHaveLength(1);
   });
 
-  test("all pods at once: no empty cluster takes their place, and a person reads what to do", async () => {
+  test("reports DataLost with a remedy, instead of bootstrapping again, when all pods are lost", async () => {
     for (const name of VOTERS) {
       const found = w.agents.members.get(name)!;
       const { configuration: _, quorum: __, ...blank } = { ...found, memberId: `${name}.9`, term: 0 };
@@ -122,7 +122,7 @@ describe("of three instances", () => {
   });
 });
 
-test("where volumes of a former cluster are, it is not made: their keys would be lost", async () => {
+test("does not create an emptyDir cluster while volumes of a previous cluster with that name exist", async () => {
   w.kube.put(sample(IN_PODS));
   const metadata = { name: "data-shop-1-0", namespace: "retail" };
   w.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
@@ -136,7 +136,7 @@ test("where volumes of a former cluster are, it is not made: their keys would be
   expect(w.sets()).toEqual(VOTERS);
 });
 
-test("a cluster that was founded while the controller was away is not founded again", async () => {
+test("does not repeat a bootstrap that happened while the controller was down", async () => {
   w.kube.put(sample(IN_PODS));
   await w.run();
   w.kubernetes();
@@ -152,7 +152,7 @@ test("a cluster that was founded while the controller was away is not founded ag
 test.each<[string, MySQLClusterSpec]>([
   ["one instance", { instances: 1 }],
   ["two without a witness", { instances: 2 }],
-])("%s: a change waits for a person, and a drain, too", async (_, size) => {
+])("blocks restarts and drains of an emptyDir cluster with %s", async (_, size) => {
   await w.ready({ ...IN_PODS, ...size }, VOTERS.slice(0, size.instances));
   w.change({ ...RESTARTING, ...size });
   w.answer();
@@ -172,7 +172,7 @@ test.each([
   { name: "one has no vote yet", quorum: [2, 2], voters: 3, most: 1, spared: 0 },
   { name: "one instance", quorum: [1, 1], voters: 1, most: 1, spared: 0 },
   { name: "nobody knows", quorum: undefined, voters: 3, most: 1, spared: 0 },
-])("pods that a drain may take: $name", ({ quorum, voters, most, spared }) => {
+])("lets a drain evict $spared emptyDir pods when $name", ({ quorum, voters, most, spared }) => {
   const { spec } = sample({ ...IN_PODS, pdb: { maxUnavailable: most } });
   const status = quorum && { quorum: { voters: quorum[0], alive: quorum[1] } };
   expect(sparedPods({ spec, ...(status && { status }) }, voters)).toBe(spared);
@@ -183,6 +183,9 @@ test.each([
   { name: "not one that never started, as its image does not exist", spec: IN_PODS, phase: "Pending" },
   { name: "not of a cluster without data", spec: IN_PODS, initialised: false },
   { name: "not where they are on a volume", spec: {} },
-])("a pod holds data: $name", ({ spec, phase = "Running", initialised = true, holds = false }) => {
-  expect(holdsData({ cluster: sample(spec), initialised }, { phase, terminating: false })).toBe(holds);
-});
+])(
+  "decides whether a pod holds emptyDir data for $name",
+  ({ spec, phase = "Running", initialised = true, holds = false }) => {
+    expect(holdsData({ cluster: sample(spec), initialised }, { phase, terminating: false })).toBe(holds);
+  },
+);

@@ -1,7 +1,6 @@
 /**
- * Data that are in the pods (`spec.storage.emptyDir`). Each new pod is a new member without data and without
- * a vote, as one whose volume was emptied (protocol.md, Membership). So a pod may only end while the others
- * can give its instance both again. Pure.
+ * With `spec.storage.emptyDir`, each new pod is a new member without data or a vote, like one whose volume
+ * was emptied (protocol.md, Membership). A pod may be deleted only while the other members can restore both.
  */
 import { isInPods } from "../../api/kinds/podData";
 import { toleratedLosses } from "../../api/plan/quorum";
@@ -10,19 +9,19 @@ import type { Cluster } from "../cluster/cluster";
 import type { ObservedInstance } from "../cluster/instance";
 import type { DataFolder } from "../cluster/pods/volumes";
 
-/** Where mysqld's data are: on the volume that the StatefulSet claims, or in the pod itself. */
+/** Uses an emptyDir volume if the spec requests one, and otherwise the StatefulSet's claim. */
 export function dataFolder({ spec: { storage } }: Pick<Cluster, "spec">): DataFolder {
   const folder = { name: "data", path: POD_PATHS.data };
   const { emptyDir } = storage;
   return emptyDir === undefined ? folder : { ...folder, volume: { name: folder.name, emptyDir } };
 }
 
-/** Phases of pods that never began, or whose data Kubernetes has removed. */
+/** In these phases, the pod has never started or Kubernetes has removed its data. */
 const EMPTY: readonly string[] = ["Pending", "Failed", "Succeeded"];
 
 /**
- * Whether something is lost when the pod ends. Not while its containers have never started, nor before the
- * cluster ever had a primary: so an image that does not exist is mended by naming another.
+ * False until the containers have started and the cluster has had a primary, so that a wrong image can still
+ * be corrected.
  */
 export const holdsData = (
   { cluster, initialised }: { readonly cluster: Pick<Cluster, "spec">; readonly initialised: boolean },
@@ -30,8 +29,9 @@ export const holdsData = (
 ): boolean => isInPods(cluster.spec) && initialised && pod !== undefined && !EMPTY.includes(pod.phase ?? "");
 
 /**
- * How many voters a drain may take at once. A pod is Ready some moments before its member has its vote again;
- * so the budget is closed until the status has all votes. It is a run old: a copy takes longer than that.
+ * Returns how many voters a drain may evict. A pod is Ready shortly before its member can vote again, so the
+ * result is 0 until the status shows all voters. The status is one reconcile old, but a clone takes longer
+ * than that.
  */
 export function sparedPods({ spec, status }: Pick<Cluster, "spec" | "status">, voters: number): number {
   const { quorum } = status ?? {};

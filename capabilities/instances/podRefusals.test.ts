@@ -1,6 +1,3 @@
-/**
- * Pods that Kubernetes refuses to make: only the StatefulSet controller hears why, and tells it in events.
- */
 import { expect, test } from "vitest";
 import { sample } from "../../testkit/controller/fakes";
 import { VOTERS, PlayedCluster } from "../../testkit/controller/playedCluster";
@@ -10,7 +7,7 @@ import { refusalIn } from "./podRefusals";
 const LACKS =
   'pods "shop-0-0" is forbidden: failed quota: all: must specify limits.cpu for: mysql; requests.cpu for: mysql';
 
-/** As the StatefulSet controller words them; `at`: seconds past twelve. */
+/** Builds an event of the StatefulSet controller, `at` seconds after 12:00. */
 const event = (reason: string, message: string, at: number): ToldEvent => ({
   apiVersion: "v1",
   kind: "Event",
@@ -50,7 +47,7 @@ test.each([
     told: [failed("pvc data-shop-0-0 is being deleted", 5)],
     reason: undefined,
   },
-])("$name", ({ told, reason }) => {
+])("finds pod rejection $reason when $name", ({ told, reason }) => {
   expect(refusalIn(told)?.reason).toBe(reason);
 });
 
@@ -68,11 +65,11 @@ test.each([
     'pods "shop-0-0" is forbidden: violates PodSecurity "restricted:latest": seccompProfile',
     "Change the rule that it names, or what the spec asks for; then it goes on by itself.",
   ],
-])("%s: said in Kubernetes' words, with what to do", (why, remedy) => {
+])("adds a remedy to the Kubernetes error: %s", (why, remedy) => {
   expect(refusalIn([failed(why, 5)])?.message).toBe(`${why}. ${remedy}`);
 });
 
-test("several causes make one sentence, in whatever order Kubernetes lists them, and name what to set", () => {
+test("gives the same message and remedy for several causes in any order", () => {
   const above = (container: string): string =>
     `spec.${container}[0].resources.requests: Invalid value: "1Gi": must be less than or equal to memory limit of 128Mi`;
   const causes = [above("initContainers"), above("containers")];
@@ -84,7 +81,7 @@ test("several causes make one sentence, in whatever order Kubernetes lists them,
   );
 });
 
-test("Stalled says it, of all whom it keeps out, and no more once the pod is there", async () => {
+test("names every instance with a rejected pod in Stalled, until the pods exist", async () => {
   const w = new PlayedCluster();
   w.kube.put(sample());
   await w.run();

@@ -1,16 +1,16 @@
 /**
- * Why Kubernetes makes no pod of an instance: a quota, a LimitRange, a policy, a webhook. Whoever applies a
- * StatefulSet is not told: only its controller is, and says so in events alone.
+ * Finds out why Kubernetes does not create a member's pod: a quota, a LimitRange, a policy or a webhook. Only
+ * the StatefulSet controller sees that error, and it reports it only in events.
  */
 import type { Context } from "../run/context";
 import { readEvents, type ToldEvent } from "../../kube/events";
 import type { StatefulSet } from "../../kube/objects";
 import { refusalOfPod, type Refusal } from "../../kube/errors";
 
-/** A younger StatefulSet may not have been looked at yet. */
+/** The StatefulSet controller may not have processed a younger StatefulSet yet. */
 const LOOKED_AT_MS = 2_000;
 
-/** By the StatefulSet's name. `sets`: those that should have a pod and have none. */
+/** `sets` are the StatefulSets whose pods are missing. The result is keyed by their names. */
 export async function readRefusals(
   { kube, namespace, now }: Pick<Context, "kube" | "namespace" | "now">,
   sets: readonly StatefulSet[],
@@ -29,10 +29,10 @@ export async function readRefusals(
   );
 }
 
-/** What the last try ended with; undefined when it made the pod. Pure. */
+/** Returns the error of the latest attempt, or undefined if that attempt created the pod. */
 export function refusalIn(told: readonly ToldEvent[]): Refusal | undefined {
   const lastly = (is: (one: ToldEvent) => boolean) => Math.max(0, ...told.filter(is).map(timeOf));
-  // That the pod's volume was made is told by the same word.
+  // Kubernetes uses the same reason when it creates the pod's volume claim.
   const madeAt = lastly(
     ({ reason, message }) => reason === "SuccessfulCreate" && /^create Pod/.test(message ?? ""),
   );

@@ -1,12 +1,12 @@
 /**
- * Secrets that spec.imagePullSecrets names and that are not there. The kubelet goes on without them, and what
- * the registry then answers does not say why. Asked only while an image does not come.
+ * Detects missing `spec.imagePullSecrets`. The kubelet ignores them, and the registry's error does not reveal
+ * the cause. The Secrets are read only while an image pull is failing.
  */
 import type { Context } from "../run/context";
 import type { KubeObject } from "../../kube/objects";
 import type { ObservedInstance } from "../cluster/instance";
 
-/** The instances, with what is missing added to the trouble of those whose image does not come. */
+/** Adds the missing Secrets to the message of each pod whose image pull is failing. */
 export async function explainPulls(
   { kube, namespace, cluster }: Pick<Context, "kube" | "namespace" | "cluster">,
   instances: readonly ObservedInstance[],

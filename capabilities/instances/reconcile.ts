@@ -1,6 +1,6 @@
 /**
- * Applies what makes the instances; reads their pods. Those no longer wanted are left alone: retire.ts. One
- * that would run on what is not ours, or not known to be, is neither made nor changed (foreign.ts).
+ * Applies the members' objects and observes their pods. scaleIn.ts removes members. A member that would
+ * depend on an object that Porpoise is not known to own is neither created nor changed (foreign.ts).
  */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { VOTERS, membersOf, type SpecMember } from "../../api/kinds/members";
@@ -38,7 +38,7 @@ import type { ObservedInstance } from "../cluster/instance";
 import { Unfinished } from "../run/runReconcilers";
 import { type Observed, withForeign } from "../run/observed";
 
-/** Comes after config: the pods carry the options they start with. */
+/** Runs after the config reconciler, because the pods record their startup options. */
 export async function reconcileInstances(context: Context): Promise<Partial<Observed>> {
   const { cluster, name, kube, namespace, applier } = context;
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
@@ -48,11 +48,11 @@ export async function reconcileInstances(context: Context): Promise<Partial<Obse
   ]);
   await endLingering(context, pods);
   const wanted = membersOf(cluster);
-  // Without a right to volumes all else goes on: that is told at the end.
+  // A failure to list volumes is thrown at the end, so that it blocks nothing else.
   let unread: unknown;
   const claims = await listClaims(context).catch((error: unknown) => void (unread = error));
   const deleted = await deletedVolumes(context, claims ? wanted : [], { pods, claims: claims ?? [] });
-  // No pod waits for it; the next run tries again.
+  // No pod depends on this, and the next reconcile retries.
   await forbidPruning(kube, claims ?? []).catch((error: unknown) =>
     context.log?.warn({ cluster: `${namespace}/${name}`, error: errorText(error) }, "volumes not marked"),
   );
@@ -112,7 +112,10 @@ export async function reconcileInstances(context: Context): Promise<Partial<Obse
   return found;
 }
 
-/** Who is to come and who is not wanted any more: by the plan that admission prints (api/plan/plan.ts). */
+/**
+ * Finds the members to add (`fresh`) and remove (`left`), using the plan that admission prints
+ * (api/plan/plan.ts).
+ */
 function comersAndGoers(
   present: readonly SpecMember[],
   wanted: readonly SpecMember[],
@@ -123,8 +126,8 @@ function comersAndGoers(
 }
 
 /**
- * What was refused is thrown when the instances have been looked at. `foreign objects`: of the reconcilers
- * before, too.
+ * Returns an apply error instead of throwing it, so that the instances can be observed first. `foreign`
+ * includes the name conflicts found by earlier reconcilers.
  */
 async function applyAll(
   context: Context,
@@ -140,12 +143,12 @@ async function applyAll(
 }
 
 /**
- * A StatefulSet whose pod would run on a foreign object, one met now or by a reconciler before; each, where a
- * reconciler before failed: it did not come to see whose everything is, nor to say which options there are.
+ * Skips a StatefulSet whose pod would depend on a conflicting object. Skips all of them if a prerequisite
+ * reconciler failed, because object ownership and the MySQL options are then unknown.
  */
 function options(context: Context): ApplyOptions {
   return {
-    // Pods run with these rights; the budget and a StatefulSet are nobody's basis.
+    // Pods depend on the RBAC objects, but not on the disruption budget or on other StatefulSets.
     dependents: ({ kind }) =>
       ["PodDisruptionBudget", "StatefulSet"].includes(kind) ? "no pod" : "every pod",
     isLeftOut({ kind, metadata }, met) {
@@ -158,9 +161,9 @@ function options(context: Context): ApplyOptions {
 }
 
 /**
- * A stopped cluster starts nothing; what runs is taken down in order (stop.ts). Else all start at once, but
- * for those whose volume is being filled (operations/filling.ts). A pod without a StatefulSet waits for the
- * next one (storage/template.ts).
+ * A stopped cluster starts no pods, and stop.ts scales down the running ones in order. Otherwise all members
+ * start together, except those whose volumes are being populated (operations/filling.ts). An orphaned pod is
+ * kept for the StatefulSet that will adopt it (storage/template.ts).
  */
 function replicasOf(
   { cluster }: Context,
@@ -177,14 +180,13 @@ function replicasIn(set: StatefulSet | undefined): Pick<ObservedInstance, "repli
     : { replicas: set.spec?.replicas ?? 1, ...(fillsFrom !== undefined && { fillsFrom }) };
 }
 
-/** Those that are on their way out may still have votes, without which nobody could be elected. */
+/** Members that are being removed may still hold votes that an election needs. */
 async function startLeft({ cluster, kube }: Context, left: readonly StatefulSet[]): Promise<void> {
   if (isStopped(cluster)) return;
   const down = left.filter((set) => set.spec?.replicas === 0);
   await Promise.all(down.map((set) => kube.patch(refOf(set), { spec: { replicas: 1 } })));
 }
 
-/** The member as its builder takes it. */
 function inputOf({ cluster, settings, observed }: Context, member: SpecMember): InstanceInput {
   const { options = {}, poolOptions = {} } = observed;
   const size = member.kind === "witness" ? "" : sizeOf(cluster.spec, member);
@@ -195,9 +197,9 @@ function inputOf({ cluster, settings, observed }: Context, member: SpecMember): 
 interface Surrounded {
   readonly wanted: readonly SpecMember[];
   readonly left: readonly MemberState[];
-  /** The volume of a voter goes with its pod (deletedVolumes.ts). */
+  /** A voter's volume was deleted and will disappear with its pod (deletedVolumes.ts). */
   readonly isAtRisk: boolean;
-  /** Absent: nobody knows them. */
+  /** Undefined if the claims could not be listed. */
   readonly claims: readonly KubeObject[] | void;
 }
 
@@ -213,11 +215,11 @@ function surroundings(
   const accounts = [
     ...new Set([spec.pod, spec.witness?.pod, ...(spec.readReplicas ?? []).map(({ pod }) => pod)]),
   ].flatMap((pod) => pod?.serviceAccountName ?? []);
-  // Where nobody could be spared a drain would take the last copy.
+  // If no voter can be spared, a drain could destroy the last copy of the data.
   const most = isInPods(spec) ? sparedPods(context.cluster, voters) : spec.pdb.maxUnavailable;
   const maxUnavailable = isAtRisk && toleratedLosses(voters) === 0 ? 0 : most;
   const extra = claims ? missingClaims(context.cluster, wanted, claims) : [];
-  // One that was deleted a moment ago has to be made again.
+  // A claim that was just deleted must be applied again.
   extra.forEach((claim) => context.applier.forget(claim));
   return [
     ...extra,
@@ -234,9 +236,9 @@ function base({ name, kind, group }: MemberState): Pick<ObservedInstance, "name"
 }
 
 /**
- * Whether the pod under this name is the last of a StatefulSet that a scale-in removed, and its volume goes
- * with it. Were it given a vote again in the seconds until then, that vote would be lost with the volume: a
- * cluster of one would have no majority for good.
+ * Checks whether the pod belongs to a StatefulSet that a scale-in removed, and its volume is being deleted.
+ * If it became a voter again in its last seconds, that vote would be lost with the volume, and a cluster of
+ * one would lose quorum permanently.
  */
 async function isLeaving(
   { initialised, kube, namespace }: Context,
@@ -244,7 +246,7 @@ async function isLeaving(
   { pods, existing }: Stored,
 ): Promise<boolean> {
   const controller = controllerOf(name, pods);
-  // All pods of a cluster of this name that was deleted are such; this one has nothing to do with them.
+  // Leftover pods of a deleted cluster with the same name are irrelevant to an uninitialised cluster.
   if (!initialised || controller === undefined || controller === existing?.metadata.uid) return false;
   const ref = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: names.dataVolume(name) };
   const claim = await kube.get<KubeObject>(ref);
@@ -254,7 +256,7 @@ async function isLeaving(
 interface Stored {
   readonly pods: readonly Pod[];
   readonly existing?: StatefulSet;
-  /** What it waits for. */
+  /** A `waitsFor` phrase. */
   readonly blockedBy?: string;
   readonly refused?: Refusal;
   readonly volumeDeleted?: boolean;

@@ -1,4 +1,4 @@
-/** The instances: their pods and volumes, those that leave, and those of a cluster that is to be stopped. */
+/** The reconcilers that create members, remove them, and stop a cluster. */
 import type { Reason } from "../../api/kinds/conditions";
 import { names } from "../../api/kinds/names";
 import { KEEP } from "../../api/kinds/rights";
@@ -10,7 +10,7 @@ import { reconcileRetirement } from "./retire";
 import { reconcileStop } from "./stop";
 import { deletedEvents, volumesDeleted } from "./volumesDeleted";
 
-/** Comes after what pods run on. */
+/** Runs after the reconcilers that the pods depend on. */
 export const instancesReconciler: Reconciler = {
   name: "instances",
   rights: [
@@ -36,7 +36,7 @@ export const instancesReconciler: Reconciler = {
   events: deletedEvents,
 };
 
-/** Comes after members: the leader's answer decides who may go. */
+/** Runs after the members reconciler, because the leader's status decides which members can be removed. */
 export const scaleInReconciler: Reconciler = {
   name: "retirement",
   only: "running",
@@ -52,14 +52,14 @@ export const scaleInReconciler: Reconciler = {
     }),
 };
 
-/** In place of what moves pods in a cluster that runs. */
+/** Runs instead of the reconcilers that restart or remove the pods of a running cluster. */
 export const clusterStopReconciler: Reconciler = {
   name: "stop",
   only: "stopped",
   reconcile: reconcileStop,
 };
 
-/** A pod that a person has to help. */
+/** Reports a pod problem that needs manual intervention. */
 function podTrouble({ observed }: Facts): readonly Finding[] {
   const told = ["Unschedulable", "ImagePull", "SecretIncomplete"];
   const troubled = (observed.instances ?? []).find(({ pod }) => told.includes(pod?.trouble?.reason ?? ""));
@@ -67,7 +67,6 @@ function podTrouble({ observed }: Facts): readonly Finding[] {
   return troubled && trouble ? [stuck(trouble.reason as Reason, `${troubled.name}: ${trouble.message}`)] : [];
 }
 
-/** Kubernetes does not make the pod. */
 function podsRefused({ members }: Facts): readonly Finding[] {
   const without = members.all.filter(({ refused }) => refused !== undefined);
   const refused = without[0]?.refused;

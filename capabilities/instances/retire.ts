@@ -1,7 +1,7 @@
 /**
- * Instances that the spec does not want any more. The leader lets a voter go by a change of the
- * configuration; only when nobody counts on it any more is its StatefulSet removed, and its volume kept or
- * removed by spec.storage.scaleIn. Before that, a removed pod would be one more voter that is silent.
+ * Removes members that are no longer in the spec. The leader must first remove a voter from the Raft
+ * configuration, or deleting its pod would leave an unresponsive voter. The StatefulSet is then deleted, and
+ * `spec.storage.scaleIn` decides whether the volume is retained.
  */
 import { LABEL } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
@@ -19,7 +19,6 @@ import { deleteExtraClaims } from "./extraVolumes";
 import type { ObservedInstance } from "../cluster/instance";
 import type { Observed, Retirement } from "../run/observed";
 
-/** Comes after members: the leader's answer decides. */
 export async function reconcileRetirement(context: Context): Promise<Partial<Observed>> {
   await forgetFences(context);
   const { instances = [] } = context.observed;
@@ -45,7 +44,7 @@ export async function reconcileRetirement(context: Context): Promise<Partial<Obs
   return { retirement: { waiting, removed } };
 }
 
-/** Its volume has what a restore can be taken back by. */
+/** The volume that holds the pre-restore data is needed to revert the restore. */
 const keptData = (name: string, { exchange }: Partial<Observed>): string | undefined =>
   exchange?.keptOn === name
     ? `MySQLRestore ${exchange.name} to be concluded: its volume keeps the data from before`
@@ -53,7 +52,7 @@ const keptData = (name: string, { exchange }: Partial<Observed>): string | undef
 
 type Fate = StepOf<"remove">["volumes"];
 
-/** Who goes, and what becomes of the volume: by the plan that admission prints (api/plan/plan.ts). */
+/** Uses the plan that admission prints (api/plan/plan.ts). */
 function leavers(
   { spec }: Cluster,
   instances: readonly ObservedInstance[],
@@ -67,14 +66,14 @@ function leavers(
   });
 }
 
-/** What an instance that is not wanted waits for before it may go; undefined = it may. Pure. */
+/** Returns a `waitsFor` phrase, or undefined if the member can be removed. */
 export function staysFor(
   instance: Pick<ObservedInstance, "name" | "kind" | "member">,
   members: Members,
   wanted: { readonly epoch: number; readonly generation: number },
 ): string | undefined {
   const { name, kind } = instance;
-  if (kind === "learner") return undefined; // Nobody counts on it.
+  if (kind === "learner") return undefined; // Learners do not count towards quorum.
   const { leader, change } = members;
   if (!leader) return "a primary: only the voters can let it go";
   if (isBehind(leader, wanted)) return `${leader.name} to hear of it`;
@@ -83,11 +82,14 @@ export function staysFor(
     const why = leader.waitsFor === undefined ? "" : `: ${leader.waitsFor}`;
     return change ? `its turn, after ${change.name}` : `${leader.name} to let it go${why}`;
   }
-  // It learns from the leader's heartbeats that it is out; until then it might stand for election.
+  // The member learns of its removal from the leader's heartbeats, and could start an election until then.
   return members.believesInVote(instance) ? `${name} to hear that it has no vote` : undefined;
 }
 
-/** Removes one. @returns what becomes of its volume; undefined while that is to stay and would go with it. */
+/**
+ * Returns the policy applied to the volume, or undefined while the StatefulSet still owns a volume that must
+ * be retained.
+ */
 async function remove(
   { kube, namespace, cluster }: Context,
   name: string,
@@ -102,7 +104,8 @@ async function remove(
   };
   const set = await kube.get<OwningSet>(ref);
   const c = cluster.metadata.name;
-  // No label: it was restored, or lost it; the pod of our own StatefulSet has its data in it all the same.
+  // The StatefulSet must have the cluster's label. Its claim counts as the cluster's even without one, as
+  // after a restore.
   if (set?.metadata.labels?.[LABEL.cluster] !== c) return fate;
   if (fate === "none") {
     await kube.delete(refOf(set));
@@ -113,7 +116,8 @@ async function remove(
   if (fate === "retain" || !isOurs) {
     if (await freeVolumes(kube, [set], stored ? [stored] : [])) return undefined;
   }
-  // First the volume: it goes when its pod is gone, and a run that ends here finds the StatefulSet again.
+  // The volume is deleted first. It remains until its pod is gone, and an interrupted reconcile still finds
+  // the StatefulSet.
   else {
     await deleteExtraClaims(kube, cluster, name);
     if (stored) await kube.delete(claim, stored.metadata.uid);

@@ -1,4 +1,4 @@
-/** `kubectl rollout restart statefulset`: whole runs of the controller. */
+/** Tests `kubectl rollout restart statefulset` with full reconciles. */
 import { beforeEach, expect, test } from "vitest";
 import type { KubeObject } from "../../kube/objects";
 import { VOTERS, PlayedCluster } from "../../testkit/controller/playedCluster";
@@ -18,7 +18,7 @@ beforeEach(async () => {
 
 const gone = () => w.deleted("Pod").map((call) => call.replace("delete Pod retail/", ""));
 
-/** As kubectl patches the StatefulSets of these instances. */
+/** Patches the instances' StatefulSets as kubectl does. */
 function restart(at: string, ...names: string[]): void {
   for (const set of w.kube.all("StatefulSet") as Set[]) {
     if (!names.includes(set.metadata.name)) continue;
@@ -34,7 +34,7 @@ async function next(): Promise<void> {
   w.kubernetes();
 }
 
-test("of all: replicas first, each awaited, leadership handed over, the former primary last; once", async () => {
+test("restarts each instance once: the replicas in turn, and the primary after a switchover", async () => {
   restart("2026-11-21T12:00:00Z", ...VOTERS);
   await next();
   expect(gone()).toEqual(["shop-2-0"]);
@@ -51,7 +51,7 @@ test("of all: replicas first, each awaited, leadership handed over, the former p
   expect(w.cluster().status?.phase).toBe("Ready");
 });
 
-test("of one: that one, and again when it is asked again, whatever update.strategy says", async () => {
+test("restarts a single instance on every request, regardless of update.strategy", async () => {
   w.change({ update: { strategy: "onDelete" } });
   w.serve(VOTERS);
   restart("2026-11-21T12:00:00Z", "shop-1");
@@ -63,7 +63,7 @@ test("of one: that one, and again when it is asked again, whatever update.strate
   expect(gone()).toEqual(["shop-1-0", "shop-1-0"]);
 });
 
-test("one that an earlier release did not heed is not made up for by the next one", async () => {
+test("ignores a restart request that an earlier release ignored", async () => {
   for (const set of w.kube.all("StatefulSet"))
     w.kube.put({ ...set, metadata: { ...set.metadata, annotations: {} } });
   restart("2026-01-01T00:00:00Z", ...VOTERS);

@@ -1,15 +1,14 @@
 /**
- * `kubectl rollout restart statefulset shop-1` writes the time into the pod template, and Kubernetes is to do
- * the rest. Here it must not (updateStrategy OnDelete): the rolling restart takes the wish up, in its order
- * and with its care. Pure.
+ * Supports `kubectl rollout restart statefulset`, which writes a timestamp into the pod template. Kubernetes
+ * does not act on it with updateStrategy OnDelete, so the controller performs its usual safe rolling restart.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { KubeObject, StatefulSet } from "../../kube/objects";
 import type { ObservedInstance } from "../cluster/instance";
 
 /**
- * kubectl's own. It stays where it is: nobody but kubectl owns that field, and each pod made of the template
- * has it, too.
+ * Applying the StatefulSet keeps this annotation, because kubectl owns it. New pods inherit it from the
+ * template.
  */
 const ASKED_AT = "kubectl.kubernetes.io/restartedAt";
 
@@ -17,14 +16,14 @@ const requestedAt = (set: StatefulSet | undefined): string | undefined =>
   set?.spec?.template.metadata?.annotations?.[ASKED_AT];
 
 /**
- * Up to when a wish is none any more. 23bafbb heeded none, and one of months ago, over which nobody
- * wonders by now, is not to restart MySQL because a release came.
+ * Returns the timestamp of a request to ignore. Release 0.1.0 ignored all requests, and an old one must not
+ * restart MySQL when Porpoise is upgraded.
  */
 export function answeredRestart(existing: StatefulSet | undefined): string {
   return existing?.metadata.annotations?.[ANNOTATION.restartedAt] ?? requestedAt(existing) ?? "never";
 }
 
-/** The restart that somebody has asked for of a pod which is older than that. */
+/** Returns a restart if the pod was created before the latest request. */
 export function requestedRestart(
   existing: StatefulSet | undefined,
   pod: KubeObject | undefined,

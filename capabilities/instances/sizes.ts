@@ -1,4 +1,4 @@
-/** CPU and memory of an instance's pod, as far as they decide whether it is what the spec asks for. Pure. */
+/** Adjusts an observed instance for an in-place resize of CPU and memory. */
 import type { Resources } from "../../api/plan/resize";
 import type { Cluster } from "../cluster/cluster";
 import type { ObservedInstance } from "../cluster/instance";
@@ -16,7 +16,7 @@ interface SizedPod {
   readonly pod: Pod | undefined;
 }
 
-/** What of it is otherwise for that. A witness has those that it was made with. */
+/** Returns only the fields to override. A witness is never resized in place. */
 export function withSize({ pod, target }: Sized, { input, existing, pod: found }: SizedPod): Sized {
   const { cluster, member } = input;
   if (!pod || !target || member.kind === "witness") return {};
@@ -33,7 +33,7 @@ export function withSize({ pod, target }: Sized, { input, existing, pod: found }
   return {
     pod: { ...pod, revision },
     ...(resizeFailed !== undefined && { target: { ...target, resizeFailed } }),
-    // One that is restarted anyway gets them then.
+    // A pod that will be restarted anyway gets its new resources then.
     ...(sizing && !isRestarted({ pod, target }) && { sizing }),
   };
 }
