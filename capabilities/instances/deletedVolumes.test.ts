@@ -20,7 +20,9 @@ describe("deleted volumes in a cluster of three", () => {
   test("are reported immediately, with the next step, in one event", async () => {
     w.deleteVolumes("shop-1");
     await w.run();
-    const message = expect.stringMatching(/^Deleted while in use: data-shop-1-0; it goes with its pod\. /);
+    const message = expect.stringMatching(
+      /^Volume data-shop-1-0 was deleted while in use and will be lost when its pod stops\. /,
+    );
     expect(w.condition("StorageHealthy")).toEqual({ status: "False", reason: "Deleted", message });
     await w.run();
     expect(w.events("VolumeDeleted")).toEqual([message]);
@@ -63,7 +65,7 @@ describe("deleted volumes in a cluster of three", () => {
     };
     w.agents.members.set("shop-0", { ...leader, ...fewer });
     await w.run();
-    expect(w.condition("StorageHealthy").message).toContain("Each instance gets a new one");
+    expect(w.condition("StorageHealthy").message).toContain("Each affected instance will be rebuilt");
   });
 
   test("are replaced even with update.strategy: onDelete", async () => {

@@ -241,12 +241,12 @@ test.each([
     reason: "Unschedulable",
   },
   {
-    name: "image not there",
+    name: "missing image",
     status: { containerStatuses: [waiting("ErrImagePull")] },
     reason: "ImagePull",
   },
   {
-    name: "init container's image not there",
+    name: "missing init container image",
     status: {
       initContainerStatuses: [waiting("ImagePullBackOff")],
       containerStatuses: [waiting("PodInitializing")],
@@ -254,16 +254,16 @@ test.each([
     reason: "ImagePull",
   },
   {
-    name: "crashes",
+    name: "crash loop",
     status: { containerStatuses: [waiting("CrashLoopBackOff")] },
     reason: "CrashLoopBackOff",
   },
   {
-    name: "is being started",
+    name: "still starting",
     status: { containerStatuses: [waiting("ContainerCreating")] },
     reason: undefined,
   },
-  { name: "nothing known", status: undefined, reason: undefined },
+  { name: "no status", status: undefined, reason: undefined },
 ])("classifies a pod problem: $name", ({ status, reason }) => {
   expect(podTrouble({ status: status as never })?.reason).toBe(reason);
 });

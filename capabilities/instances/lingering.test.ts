@@ -17,16 +17,20 @@ const pod = (containerStatuses: object[], metadata: object = {}): Pod =>
   }) as unknown as Pod;
 
 test.each<[string, Pod, boolean]>([
-  ["MySQL has ended, another has not", pod([ended, runs("tail")]), true],
-  ["MySQL still writes", pod([runs("mysql"), runs("tail")]), false],
-  ["all have ended", pod([ended]), false],
+  ["a sidecar outlives MySQL", pod([ended, runs("tail")]), true],
+  ["MySQL is still running", pod([runs("mysql"), runs("tail")]), false],
+  ["all containers have exited", pod([ended]), false],
   [
-    "it ended a moment ago",
+    "MySQL has only just exited",
     pod([{ ...ended, state: { terminated: { finishedAt: "2026-11-21T11:59:55Z" } } }, runs("tail")]),
     false,
   ],
-  ["nobody has asked the pod to go", pod([ended, runs("tail")], { deletionTimestamp: undefined }), false],
-  ["it was told already", pod([ended, runs("tail")], { deletionGracePeriodSeconds: 1 }), false],
+  ["the pod is not terminating", pod([ended, runs("tail")], { deletionTimestamp: undefined }), false],
+  [
+    "the grace period is already shortened",
+    pod([ended, runs("tail")], { deletionGracePeriodSeconds: 1 }),
+    false,
+  ],
 ])("decides whether a pod is lingering when %s", (_, one, is) => expect(isLingering(one, now)).toBe(is));
 
 test("shortens the grace period of lingering pods only", async () => {

@@ -26,7 +26,7 @@ test("reports a missing Secret that an environment variable refers to", async ()
   expect(w.condition("Stalled")).toEqual({
     status: "True",
     reason: "SecretIncomplete",
-    message: 'shop-0: secret "dsn" not found. Make it, and the pod starts by itself.',
+    message: 'shop-0: secret "dsn" not found. The pod will start automatically once you add it.',
   });
 });
 
@@ -37,13 +37,13 @@ test("reports missing image pull Secrets when a pull fails", async () => {
   expect(stalled()).toEqual({
     status: "True",
     reason: "ImagePull",
-    message: "shop-0: Secret registry, mirror of spec.imagePullSecrets do not exist. 401 Unauthorized",
+    message: "shop-0: Secrets registry, mirror in spec.imagePullSecrets do not exist. 401 Unauthorized",
   });
   const made = (name: string) =>
     w.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace: "retail" } });
   made("registry");
   await w.run();
-  expect(stalled().message).toContain("Secret mirror of spec.imagePullSecrets does not exist.");
+  expect(stalled().message).toContain("Secret mirror in spec.imagePullSecrets does not exist.");
   made("mirror");
   await w.run();
   expect(stalled().message).toBe("shop-0: 401 Unauthorized");

@@ -53,7 +53,7 @@ describe("an emptyDir cluster of three", () => {
     expect(w.condition("StorageHealthy")).toMatchObject({ status: "True" });
     expect(w.cluster().status).toMatchObject({ phase: "Ready", volumes: [] });
     expect(w.condition("FaultTolerant").message).toMatch(
-      /1 of 1 losses to go\. The data are in the pods: the end of 2 at once may lose them\.$/,
+      /can tolerate 1 failure\. The data is in emptyDir volumes and may be lost if 2 pods are deleted at the same time\.$/,
     );
   });
 
@@ -85,7 +85,9 @@ describe("an emptyDir cluster of three", () => {
     w.answer();
     await w.runs();
     expect(w.away()).toEqual([]);
-    expect(w.condition("Reconciling").message).toContain("the data are in the pods and would be lost");
+    expect(w.condition("Reconciling").message).toContain(
+      "stopping would lose the data, which is in emptyDir volumes",
+    );
   });
 
   test("deletes an instance's data on scale-in", async () => {
@@ -94,7 +96,7 @@ describe("an emptyDir cluster of three", () => {
     w.agents.members.delete("shop-2");
     await w.run();
     expect(w.sets()).toEqual(["shop-0", "shop-1"]);
-    const message = "shop-2 is removed: nobody counts on it any more. Its data go with it.";
+    const message = "Removed shop-2 from the cluster. Its data is deleted with its pod.";
     expect(w.events("MemberRemoved")).toEqual([message]);
   });
 
@@ -117,7 +119,7 @@ describe("an emptyDir cluster of three", () => {
     }
     await w.runs(2);
     expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "DataLost" });
-    expect(w.condition("Stalled").message).toContain("delete shop and make it again");
+    expect(w.condition("Stalled").message).toContain("delete shop and recreate it");
     expect(w.agents.intents.get("shop-0-0.shop-instances.retail.svc")?.at(-1)?.initialised).toBe(true);
   });
 });
@@ -129,7 +131,7 @@ test("does not create an emptyDir cluster while volumes of a previous cluster wi
   await w.runs(2);
   expect(w.sets()).toEqual([]);
   expect(w.condition("Stalled").message).toBe(
-    "spec.storage.emptyDir: volumes of a former cluster shop are there: data-shop-1-0. Choose another name, or delete them.",
+    "spec.storage.emptyDir: volumes of a previous cluster named shop still exist: data-shop-1-0. Choose another name, or delete the volumes.",
   );
   w.kube.objects.delete("PersistentVolumeClaim retail/data-shop-1-0");
   await w.run();
@@ -159,19 +161,19 @@ test.each<[string, MySQLClusterSpec]>([
   await w.runs();
   expect(w.away()).toEqual([]);
   expect(w.cluster().status?.rollout?.waitingFor).toMatch(
-    /^a person: .*Set spec\.instances: 3 until it is done$/,
+    /^manual intervention: .*Set spec\.instances: 3 until the change is complete$/,
   );
   expect(w.budget()).toBe(size.instances);
 });
 
 test.each([
-  { name: "whole", quorum: [3, 3], voters: 3, most: 1, spared: 1 },
-  { name: "whole, and more may be away", quorum: [5, 5], voters: 5, most: 2, spared: 1 },
-  { name: "nobody may be drained by the user's word", quorum: [3, 3], voters: 3, most: 0, spared: 0 },
-  { name: "one does not answer", quorum: [3, 2], voters: 3, most: 1, spared: 0 },
-  { name: "one has no vote yet", quorum: [2, 2], voters: 3, most: 1, spared: 0 },
-  { name: "one instance", quorum: [1, 1], voters: 1, most: 1, spared: 0 },
-  { name: "nobody knows", quorum: undefined, voters: 3, most: 1, spared: 0 },
+  { name: "all voters are healthy", quorum: [3, 3], voters: 3, most: 1, spared: 1 },
+  { name: "the spec allows more than one", quorum: [5, 5], voters: 5, most: 2, spared: 1 },
+  { name: "the spec allows none", quorum: [3, 3], voters: 3, most: 0, spared: 0 },
+  { name: "a voter is unresponsive", quorum: [3, 2], voters: 3, most: 1, spared: 0 },
+  { name: "an instance is not a voter yet", quorum: [2, 2], voters: 3, most: 1, spared: 0 },
+  { name: "there is one instance", quorum: [1, 1], voters: 1, most: 1, spared: 0 },
+  { name: "the quorum is unknown", quorum: undefined, voters: 3, most: 1, spared: 0 },
 ])("lets a drain evict $spared emptyDir pods when $name", ({ quorum, voters, most, spared }) => {
   const { spec } = sample({ ...IN_PODS, pdb: { maxUnavailable: most } });
   const status = quorum && { quorum: { voters: quorum[0], alive: quorum[1] } };
@@ -179,10 +181,10 @@ test.each([
 });
 
 test.each([
-  { name: "it runs", spec: IN_PODS, holds: true },
-  { name: "not one that never started, as its image does not exist", spec: IN_PODS, phase: "Pending" },
-  { name: "not of a cluster without data", spec: IN_PODS, initialised: false },
-  { name: "not where they are on a volume", spec: {} },
+  { name: "a running pod", spec: IN_PODS, holds: true },
+  { name: "a pod that never started", spec: IN_PODS, phase: "Pending" },
+  { name: "an uninitialised cluster", spec: IN_PODS, initialised: false },
+  { name: "persistent storage", spec: {} },
 ])(
   "decides whether a pod holds emptyDir data for $name",
   ({ spec, phase = "Running", initialised = true, holds = false }) => {

@@ -25,15 +25,15 @@ const madeVolume = (at: number): ToldEvent =>
   event("SuccessfulCreate", "create Claim data-shop-0-0 Pod shop-0-0 in StatefulSet shop-0 success", at);
 
 test.each([
-  { name: "nothing was told", told: [], reason: undefined },
+  { name: "there are no events", told: [], reason: undefined },
   {
-    name: "its volume was made, it was not",
+    name: "only the volume claim was created",
     told: [madeVolume(5), failed(LACKS, 5)],
     reason: "QuotaExceeded",
   },
-  { name: "it was made afterwards", told: [failed(LACKS, 5), made(9)], reason: undefined },
+  { name: "the pod was created after the failure", told: [failed(LACKS, 5), made(9)], reason: undefined },
   {
-    name: "it was made before",
+    name: "the pod was created before the failure",
     told: [made(1), failed("admission webhook denied it", 5)],
     reason: "Forbidden",
   },
@@ -43,7 +43,7 @@ test.each([
     reason: undefined,
   },
   {
-    name: "its former volume is still going",
+    name: "the previous volume is still being deleted",
     told: [failed("pvc data-shop-0-0 is being deleted", 5)],
     reason: undefined,
   },
@@ -99,7 +99,7 @@ test("names every instance with a rejected pod in Stalled, until the pods exist"
   expect(w.condition("Stalled")).toEqual({
     status: "True",
     reason: "QuotaExceeded",
-    message: `Kubernetes makes no pod of shop-0, shop-1, shop-2: ${LACKS}. Set it in spec.resources; then it goes on by itself.`,
+    message: `Kubernetes cannot create the pods for shop-0, shop-1, shop-2: ${LACKS}. Set it in spec.resources; then it goes on by itself.`,
   });
   expect(w.condition("Ready")).toMatchObject({ status: "False", reason: "QuotaExceeded" });
   expect(w.events("Refused")).toHaveLength(1);

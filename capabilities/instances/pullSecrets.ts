@@ -20,8 +20,8 @@ export async function explainPulls(
     }),
   ).then((each) => each.flat());
   if (missing.length === 0) return instances;
-  const does = missing.length === 1 ? "does" : "do";
-  const why = `Secret ${missing.join(", ")} of spec.imagePullSecrets ${does} not exist.`;
+  const [noun, verb] = missing.length === 1 ? ["Secret", "does"] : ["Secrets", "do"];
+  const why = `${noun} ${missing.join(", ")} in spec.imagePullSecrets ${verb} not exist.`;
   return instances.map((instance) => {
     const { pod } = instance;
     if (!pod?.trouble || !isWithoutImage(instance)) return instance;

@@ -54,7 +54,10 @@ export async function reconcileInstances(context: Context): Promise<Partial<Obse
   const deleted = await deletedVolumes(context, claims ? wanted : [], { pods, claims: claims ?? [] });
   // No pod depends on this, and the next reconcile retries.
   await forbidPruning(kube, claims ?? []).catch((error: unknown) =>
-    context.log?.warn({ cluster: `${namespace}/${name}`, error: errorText(error) }, "volumes not marked"),
+    context.log?.warn(
+      { cluster: `${namespace}/${name}`, error: errorText(error) },
+      "failed to protect volumes from GitOps pruning",
+    ),
   );
   const existing = new Map(sets.map((set) => [set.metadata.name, set]));
   const { fresh, left } = comersAndGoers(
@@ -272,7 +275,7 @@ function observe(
   const options = member.kind === "witness" ? {} : { options: input.options };
   const settled = blockedBy === undefined && isSettled(existing, revision);
   const restart = volumeDeleted
-    ? { why: `its volume ${names.dataVolume(member.name)} is deleted: it gets another`, force: false }
+    ? { why: `volume ${names.dataVolume(member.name)} was deleted and must be replaced`, force: false }
     : requestedRestart(existing, findPod(member.name, pods));
   const target = {
     revision,

@@ -15,18 +15,23 @@ export const instancesReconciler: Reconciler = {
   name: "instances",
   rights: [
     { apiVersion: "apps/v1", kinds: ["StatefulSet"], verbs: KEEP, why: "creates one for each instance" },
-    { apiVersion: "v1", kinds: ["Pod"], verbs: ["get", "list", "watch"], why: "finds out how they are" },
+    {
+      apiVersion: "v1",
+      kinds: ["Pod"],
+      verbs: ["get", "list", "watch"],
+      why: "observes the state of a cluster's pods",
+    },
     {
       apiVersion: "v1",
       kinds: ["PersistentVolumeClaim"],
       verbs: ["get", "list", "watch", "create", "patch", "delete"],
-      why: "finds the data of a deleted cluster; creates `storage.extra`; deletes only with `deletion.volumes: delete`, or to rebuild an instance",
+      why: "finds retained volumes and creates those of `storage.extra`. Deletes volumes only if the spec requests it, as with `deletion.volumes: delete`, or to rebuild an instance",
     },
     {
       apiVersion: "policy/v1",
       kinds: ["PodDisruptionBudget"],
       verbs: KEEP,
-      why: "makes a drain leave a majority. Delete: as for ConfigMaps",
+      why: "preserves quorum during node drains. Delete is needed for the same reason as for ConfigMaps",
     },
     ...ACCESS,
   ],
@@ -43,11 +48,14 @@ export const scaleInReconciler: Reconciler = {
   reconcile: reconcileRetirement,
   events: ({ observed }) =>
     (observed.retirement?.removed ?? []).map(({ name, volume }) => {
-      const fate = volume === "retain" ? "stays" : "goes with it";
-      const data = volume === "none" ? "Its data go with it" : `Its volume ${names.dataVolume(name)} ${fate}`;
+      const fate = volume === "retain" ? "is retained" : "is deleted";
+      const data =
+        volume === "none"
+          ? "Its data is deleted with its pod"
+          : `Its volume ${names.dataVolume(name)} ${fate}`;
       return {
         reason: "MemberRemoved",
-        message: `${name} is removed: nobody counts on it any more. ${data}.`,
+        message: `Removed ${name} from the cluster. ${data}.`,
       };
     }),
 };
@@ -71,5 +79,7 @@ function podsRefused({ members }: Facts): readonly Finding[] {
   const without = members.all.filter(({ refused }) => refused !== undefined);
   const refused = without[0]?.refused;
   if (!refused) return [];
-  return [stuck(refused.reason, `Kubernetes makes no pod of ${namesOf(without)}: ${refused.message}`)];
+  const pods = without.length === 1 ? "pod" : "pods";
+  const message = `Kubernetes cannot create the ${pods} for ${namesOf(without)}: ${refused.message}`;
+  return [stuck(refused.reason, message)];
 }

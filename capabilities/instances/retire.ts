@@ -38,7 +38,8 @@ export async function reconcileRetirement(context: Context): Promise<Partial<Obs
     else {
       const volume = await remove(context, name, volumes);
       if (volume !== undefined) removed.push({ name, volume });
-      else waiting.push({ name, waitsFor: "Kubernetes to let go of its volume" });
+      else
+        waiting.push({ name, waitsFor: `Kubernetes to release the volume of ${name} from its StatefulSet` });
     }
   }
   return { retirement: { waiting, removed } };
@@ -47,7 +48,7 @@ export async function reconcileRetirement(context: Context): Promise<Partial<Obs
 /** The volume that holds the pre-restore data is needed to revert the restore. */
 const keptData = (name: string, { exchange }: Partial<Observed>): string | undefined =>
   exchange?.keptOn === name
-    ? `MySQLRestore ${exchange.name} to be concluded: its volume keeps the data from before`
+    ? `MySQLRestore ${exchange.name} to be concluded, because the volume of ${name} holds the pre-restore data`
     : undefined;
 
 type Fate = StepOf<"remove">["volumes"];
@@ -75,15 +76,16 @@ export function staysFor(
   const { name, kind } = instance;
   if (kind === "learner") return undefined; // Learners do not count towards quorum.
   const { leader, change } = members;
-  if (!leader) return "a primary: only the voters can let it go";
-  if (isBehind(leader, wanted)) return `${leader.name} to hear of it`;
+  if (!leader) return "a primary, which is needed to change the membership";
+  if (isBehind(leader, wanted)) return `${leader.name} to receive the new member list`;
   if (change?.name === name) return change.waitsFor;
   if (members.hasVote(name)) {
-    const why = leader.waitsFor === undefined ? "" : `: ${leader.waitsFor}`;
-    return change ? `its turn, after ${change.name}` : `${leader.name} to let it go${why}`;
+    if (change) return `the membership change of ${change.name} to complete`;
+    const detail = describeMembershipWait(leader);
+    return `${leader.name} to remove ${name} from the voters${detail === undefined ? "" : ` (${detail})`}`;
   }
   // The member learns of its removal from the leader's heartbeats, and could start an election until then.
-  return members.believesInVote(instance) ? `${name} to hear that it has no vote` : undefined;
+  return members.believesInVote(instance) ? `${name} to learn that it is no longer a voter` : undefined;
 }
 
 /**

@@ -33,5 +33,5 @@ export function requestedRestart(
   if (pod === undefined || asked === undefined || settled === undefined || asked === settled)
     return undefined;
   if (pod.metadata.annotations?.[ASKED_AT] === asked) return undefined;
-  return { why: "asked for by kubectl rollout restart", force: false };
+  return { why: "requested by kubectl rollout restart", force: false };
 }
