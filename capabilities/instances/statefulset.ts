@@ -1,4 +1,7 @@
-/** One StatefulSet of size 1 per instance: each can be removed, rebuilt or restarted alone. Pure. */
+/**
+ * Each member has its own single-replica StatefulSet, so that it can be removed, rebuilt or restarted
+ * independently.
+ */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
@@ -10,8 +13,8 @@ import { answeredRestart } from "./rolloutRestart";
 import { instanceSelector, memberLabels, podTemplate, type InstanceInput } from "./pod";
 
 /**
- * Notes of others about the present instance: that its volume is filled (operations/filling.ts), and what its
- * pod is resized to (cluster/sizing.ts).
+ * Preserves the annotations for populating the volume (operations/filling.ts) and resizing the pod
+ * (cluster/podResize.ts).
  */
 function notesOn(existing: StatefulSet | undefined): Record<string, string> {
   const { annotations = {} } = existing?.metadata ?? {};
@@ -28,15 +31,14 @@ function claimOf(
 }
 
 /**
- * The StatefulSet of an instance. `existing` keeps its volume claim as it is: Kubernetes refuses a changed
- * one. A volume grows by its own claim, and the template follows by another StatefulSet
- * (storage/template.ts).
+ * Keeps the claim template of `existing`, because Kubernetes rejects changes to it. A volume is expanded
+ * through its claim, and the StatefulSet is then recreated with a new template (storage/template.ts).
  */
 export function statefulSet(input: InstanceInput, existing?: StatefulSet): StatefulSet {
   const { cluster, member } = input;
   const { name } = member;
   const c = cluster.metadata.name;
-  // One that is about to be replaced for its template must not take the volume with it.
+  // A StatefulSet that is about to be recreated must not delete its volume.
   const isLeaving =
     existing !== undefined && member.kind !== "witness" && isTemplateBehind(existing, cluster);
   const volumes = keepsData(cluster) || isLeaving ? "Retain" : "Delete";
@@ -54,7 +56,7 @@ export function statefulSet(input: InstanceInput, existing?: StatefulSet): State
       replicas: input.replicas ?? 1,
       serviceName: names.instancesService(c),
       selector: { matchLabels: instanceSelector(c, name) },
-      // Kubernetes must not restart a primary by itself: the order of restarts is the controller's.
+      // The controller decides the restart order, so Kubernetes must never restart a primary on its own.
       updateStrategy: { type: "OnDelete" },
       revisionHistoryLimit: 2,
       persistentVolumeClaimRetentionPolicy: { whenDeleted: volumes, whenScaled: "Retain" },

@@ -1,4 +1,4 @@
-/** spec.stopped: whole runs of the controller. */
+/** Tests `spec.stopped` with full reconciles. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { KubeObject } from "../../kube/objects";
 import { VOTERS, PlayedCluster } from "../../testkit/controller/playedCluster";
@@ -19,7 +19,7 @@ const sizes = () =>
 const phase = () => w.cluster().status?.phase;
 const waits = () => w.condition("Reconciling").message;
 
-/** Kubernetes and the agents: who has no pod any more answers nothing. */
+/** Removes the pods and agents of StatefulSets that are scaled to zero. */
 function takeDown(): void {
   for (const [name, replicas] of Object.entries(sizes())) {
     if (replicas > 0) continue;
@@ -28,7 +28,7 @@ function takeDown(): void {
   }
 }
 
-/** The agents have heard of it: the leader closes. */
+/** Simulates the agents receiving the stop request, on which the primary steps down. */
 function close(): void {
   for (const [name, member] of w.agents.members) {
     const role = member.role === "primary" ? "replica" : member.role;
@@ -56,8 +56,8 @@ async function stopped(): Promise<void> {
   expect(phase()).toBe("Stopped");
 }
 
-describe("stop", () => {
-  test("the leader closes first; the replicas go, then who led last; the volumes stay", async () => {
+describe("stopping a cluster", () => {
+  test("closes the primary, stops the replicas and then the former primary, and keeps the volumes", async () => {
     await w.ready();
     w.serve(["shop-1", "shop-0", "shop-2"]);
     await w.run();
@@ -89,7 +89,7 @@ describe("stop", () => {
     expect(w.events("Stopped")).toHaveLength(1);
   });
 
-  test("a leader that does not close is taken down all the same, last", async () => {
+  test("stops the primary last even if it does not close in time", async () => {
     await w.ready();
     w.change({ stopped: true });
     await w.run();
@@ -101,7 +101,7 @@ describe("stop", () => {
     expect(sizes()["shop-0"]).toBe(0);
   });
 
-  test("somebody who starts a pod by hand is corrected", async () => {
+  test("scales down a StatefulSet that was scaled up manually", async () => {
     await w.ready();
     await stopped();
     const set = w.kube.find<Sized>("StatefulSet retail/shop-2")!;
@@ -110,7 +110,7 @@ describe("stop", () => {
     expect(sizes()["shop-2"]).toBe(0);
   });
 
-  test("a member that is silent because it is stopped is not called lost", async () => {
+  test("does not report stopped members as lost", async () => {
     await w.ready();
     await stopped();
     w.nowMs += 600_000;
@@ -119,7 +119,7 @@ describe("stop", () => {
     expect(w.cluster().status?.members?.[0]?.phase).not.toContain("kubectl");
   });
 
-  test("made stopped: no pods until it is started", async () => {
+  test("starts no pods if the cluster is created as stopped", async () => {
     await w.ready();
     const fresh = new PlayedCluster();
     fresh.kube.put({ ...w.cluster(), spec: { stopped: true }, status: {} } as never);
@@ -130,8 +130,8 @@ describe("stop", () => {
   });
 });
 
-describe("start", () => {
-  test("all come at once; no quorum is mourned meanwhile; Ready when they serve", async () => {
+describe("starting a cluster", () => {
+  test("starts all members together and becomes Ready without reporting quorum loss", async () => {
     await w.ready();
     await stopped();
     w.change({ stopped: false });
@@ -149,7 +149,7 @@ describe("start", () => {
     expect(told).toEqual([undefined, undefined, undefined]);
   });
 
-  test("taken back while it stops: those that are down come back, the leader is told", async () => {
+  test("restarts the stopped members when a stop is cancelled", async () => {
     await w.ready();
     w.change({ stopped: true });
     await w.run();
@@ -160,7 +160,7 @@ describe("start", () => {
     expect(sizes()).toEqual({ "shop-0": 1, "shop-1": 1, "shop-2": 1 });
   });
 
-  test("scaled down while stopped: the one that leaves is started too, its vote may be needed", async () => {
+  test("also starts members that were scaled in while stopped, because their votes may be needed", async () => {
     await w.ready();
     await stopped();
     w.change({ stopped: true, instances: 1 });

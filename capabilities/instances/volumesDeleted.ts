@@ -1,11 +1,11 @@
-/** What a person reads of volumes that are deleted while pods run on them (deletedVolumes.ts). Pure. */
+/** The condition and event for volumes that were deleted while in use (deletedVolumes.ts). */
 import type { ClusterEvent } from "../../api/kinds/events";
 import { names } from "../../api/kinds/names";
 import { toleratedLosses } from "../../api/plan/quorum";
 import type { Change } from "../run/reconciler";
 import { bad, type Facts, type Finding } from "../run/status/facts";
 
-/** StorageHealthy: which volumes they are, and whether the controller or a person has to act. */
+/** Names the volumes in StorageHealthy, and states whether the user must act. */
 export function volumesDeleted({ observed, members, cluster }: Facts): readonly Finding[] {
   const deleted = (observed.instances ?? []).filter(({ volumeDeleted }) => volumeDeleted === true);
   const [first] = deleted;
@@ -13,7 +13,7 @@ export function volumesDeleted({ observed, members, cluster }: Facts): readonly 
   const which = deleted.map(({ name }) => names.dataVolume(name)).join(", ");
   const them = deleted.length === 1 ? "it goes with its pod" : "they go with their pods";
   const c = cluster.metadata.name;
-  // By the spec: while one is replaced the others are fewer for a moment.
+  // Counts the voters in the spec, because the live count drops briefly during a replacement.
   const voters = members.all.filter(({ kind }) => kind !== "learner").length;
   const isMended = deleted.every(({ kind }) => kind === "learner") || toleratedLosses(voters) > 0;
   const next = isMended
@@ -23,8 +23,8 @@ export function volumesDeleted({ observed, members, cluster }: Facts): readonly 
 }
 
 /**
- * Once for each volume, not again when others of them have been replaced. Those that were given up for
- * another StorageClass are no accident.
+ * Emits an event only for a newly deleted volume. Volumes that the controller deleted in order to change the
+ * StorageClass are not reported.
  */
 export function deletedEvents({ before, after, observed }: Change): ClusterEvent[] {
   const namesIn = (status: Change["before"]): readonly string[] =>

@@ -1,8 +1,8 @@
-/** What keeps members from serving, in MySQL's words, and what a person can do. Pure. */
+/** Explains why members cannot serve, from the errors that their agents report. */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { names } from "../../api/kinds/names";
 
-/** undefined = nothing that MySQL has said. Members that say the same stand together. */
+/** Groups members with the same error. Returns undefined if none reports one. */
 export function causeOf(members: readonly MemberStatus[]): string | undefined {
   const whose = new Map<string, string[]>();
   for (const { name, cause } of members)

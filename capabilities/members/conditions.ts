@@ -1,4 +1,4 @@
-/** What the members say of the cluster: Available, FaultTolerant, Replicating. Pure. */
+/** Derives Available, FaultTolerant and Replicating from the members' reports. */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { isInPods } from "../../api/kinds/podData";
 import { electionQuorum, toleratedLosses } from "../../api/plan/quorum";
@@ -29,7 +29,7 @@ export function conditions(facts: Facts): readonly Finding[] {
   ];
 }
 
-/** Somebody can write. */
+/** True when clients can write, or can read from a replica cluster. */
 function available(facts: Facts): Finding {
   const { members, cluster } = facts;
   const { writers } = members;
@@ -54,7 +54,6 @@ function available(facts: Facts): Finding {
     : good("Available", writers.map(serving).join(" "));
 }
 
-/** As its spec asks. */
 const following = ({ cluster, observed }: Facts, leader: MemberStatus): string =>
   `${leader.name} is primary ${inTerm(leader)} and follows ${observed.site?.name ?? cluster.status?.replicaOf?.source ?? "another cluster"}: reads are served, writes of clients are refused.`;
 
@@ -113,19 +112,22 @@ function closing(writers: readonly MemberStatus[]): Finding {
 }
 
 /**
- * One statement that holds up everybody's is no fault of the cluster, and the first thing its users ask
- * about.
+ * A statement that blocks all writes is not a cluster fault, but it is the first thing that users need to
+ * know.
  */
 const blocked = ({ writesBlocked }: MemberStatus): string =>
   writesBlocked === undefined ? "" : ` Since ${writesBlocked.since} writes wait for ${writesBlocked.by}.`;
 
-/** Writers that are in continue, so it is available. */
+/** Existing connections can still write, so the cluster remains available. */
 const crowded = ({ crowd }: MemberStatus): string =>
   crowd === undefined
     ? ""
     : `; its ${crowd}. Raise max_connections, or end some as root: CALL porpoise.kill_connection(id)`;
 
-/** The next loss does not stop writes. Where the data are in the pods, more than that may lose them. */
+/**
+ * True when one more failure would not stop writes. With emptyDir storage, the message also warns of data
+ * loss.
+ */
 function faultTolerant(facts: Facts): Finding {
   const found = lossTolerant(facts);
   const { voters } = facts.members.quorum;
@@ -161,7 +163,7 @@ function lossTolerant(facts: Facts): Finding {
   );
 }
 
-/** Every instance serves and follows closely. */
+/** True when every member is ready and within the lag limit. */
 function replicating(facts: Facts): Finding {
   const { members, cluster, initialised } = facts;
   const diverged = members.answers.filter(({ errant }) => errant !== "");
@@ -185,7 +187,7 @@ function replicating(facts: Facts): Finding {
   return good("Replicating", "Every instance serves.");
 }
 
-/** Pods run, and no agent in them answers. */
+/** Reports Stalled when pods are running but none of their agents responds. */
 function unreachable({ initialised, members }: Facts): readonly Finding[] {
   if (!initialised || members.answers.length > 0) return [];
   if (!members.all.some(({ pod }) => pod?.phase === "Running")) return [];

@@ -1,4 +1,4 @@
-/** The conditions OnlyVotersAcknowledge and AgentsPatched, from what the agents report. Pure. */
+/** Derives OnlyVotersAcknowledge and AgentsPatched from the agents' reports. */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { listUnfixedRisks } from "../../api/wire/safetyFixes";
 import { bad, good, namesOf, type Facts, type Finding } from "../run/status/facts";

@@ -14,7 +14,7 @@ const told = (before: object | undefined, after: object): unknown =>
     after: { phase: "Ready", members: [after] },
   } as Change);
 
-test("a mysqld that ended by itself is told once, with its last errors", () => {
+test("reports an unexpected mysqld exit once, with its last errors", () => {
   const message = "mysqld of shop-0 ended by itself: SIGSEGV. Its last errors: [ERROR] a | [ERROR] b";
   expect(told(shop0, { ...shop0, lastEnd })).toEqual([{ reason: "MysqldEnded", message }]);
   expect(told({ ...shop0, lastEnd }, { ...shop0, lastEnd })).toEqual([]);

@@ -1,4 +1,3 @@
-/** `topology: group`: the agents are told how many take writes, and the status says what they report. */
 import { expect, test } from "vitest";
 import { instanceHost } from "../../api/kinds/names";
 import { PlayedCluster } from "../../testkit/controller/playedCluster";
@@ -19,13 +18,16 @@ test.each([
     said: /: shop-1, shop-2\.$/,
     many: ", 3 writers",
   },
-])("$group", async ({ group, writers, told, said, many }) => {
-  const played = new PlayedCluster();
-  await played.ready({ topology: "group", group });
-  const leader = played.agents.members.get("shop-0")!;
-  played.agents.members.set("shop-0", { ...leader, group: { writers, certifying: 0, conflicts: 0 } });
-  await played.run();
-  expect(played.condition("Available").message).toMatch(said);
-  expect(played.cluster().status?.commits).toBe(`certified by the group${many}`);
-  expect(played.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.at(-1)?.writers).toBe(told);
-});
+])(
+  "sends the writer mode and reports the writers for spec.group $group",
+  async ({ group, writers, told, said, many }) => {
+    const played = new PlayedCluster();
+    await played.ready({ topology: "group", group });
+    const leader = played.agents.members.get("shop-0")!;
+    played.agents.members.set("shop-0", { ...leader, group: { writers, certifying: 0, conflicts: 0 } });
+    await played.run();
+    expect(played.condition("Available").message).toMatch(said);
+    expect(played.cluster().status?.commits).toBe(`certified by the group${many}`);
+    expect(played.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.at(-1)?.writers).toBe(told);
+  },
+);

@@ -14,19 +14,19 @@ function said(spec: MySQLClusterSpec, ...keyrings: readonly KeyringStatus[]): st
   return keyringFindings(facts).map(({ type, reason, message }) => `${type} ${reason}: ${message}`);
 }
 
-test("one key everywhere, or no encryption: nothing is said", () => {
+test("reports nothing if all members use the same key or encryption is off", () => {
   expect(said(ENCRYPTED, { closedBy: "a" }, { closedBy: "a" }, {})).toEqual([]);
   expect(said({}, { closedBy: "a", problem: "x" }, { closedBy: "b" })).toEqual([]);
 });
 
-test("a Secret that is gone is told while all members run on", () => {
+test("reports a missing key Secret while all members are still running", () => {
   const problem = "Secret vault is missing, or has no key";
   expect(said(ENCRYPTED, { closedBy: "a", problem }, { closedBy: "a", problem })).toEqual([
     `Stalled SecretIncomplete: ${problem}: shop-0, shop-1 would not start again. Put the key back.`,
   ]);
 });
 
-test("while members have different keys, the former one is needed", () => {
+test("asks to keep the previous key while members use different keys", () => {
   expect(said(ENCRYPTED, { closedBy: "a" }, { closedBy: "b" })).toEqual([
     "Reconciling Updating: The key of the data is being replaced: keep the former one as key.former until this is over.",
   ]);

@@ -1,4 +1,4 @@
-/** What the members of an encrypted cluster say of the user's key. Pure. */
+/** Derives conditions from what the members report about the user's encryption key. */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { stuck, type Facts, type Finding } from "../run/status/facts";
 
@@ -8,7 +8,9 @@ export function keyringFindings({ cluster, members }: Facts): readonly Finding[]
   return [...unusable(members.answers), ...beingReplaced(members.answers, encryption.keyring.key ?? "key")];
 }
 
-/** Nothing shows it otherwise: they have what they need in memory, until their pods end. */
+/**
+ * A missing key has no other symptom, because members keep their keys in memory until their pods terminate.
+ */
 function unusable(members: readonly MemberStatus[]): Finding[] {
   const [first, ...others] = members.filter(({ keyring }) => keyring?.problem !== undefined);
   if (first === undefined) return [];
@@ -18,7 +20,7 @@ function unusable(members: readonly MemberStatus[]): Finding[] {
   ];
 }
 
-/** Pods see a changed Secret up to minutes apart. */
+/** Pods can see a changed Secret minutes apart. */
 function beingReplaced(members: readonly MemberStatus[], key: string): Finding[] {
   const keys = new Set(members.flatMap(({ keyring }) => keyring?.closedBy ?? []));
   if (keys.size < 2) return [];

@@ -1,9 +1,9 @@
-/** What `topology: async` means for the conditions, by the primary's own word. Pure. */
+/** Derives FaultTolerant for a primary that reports asynchronous commits. */
 import { bad, type Facts, type Finding } from "../run/status/facts";
 
 const REMEDY = "With topology: raft none is.";
 
-/** A failover could lose commits that clients were told of. */
+/** Returns a finding if a failover could lose acknowledged commits. */
 export function lossyCommits({ cluster, members: { leader } }: Facts): Finding | undefined {
   if (leader?.lossy !== true) return undefined;
   const text =

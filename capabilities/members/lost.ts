@@ -1,4 +1,4 @@
-/** A member that does not come back: since when, and what a person can do. Pure. */
+/** Tracks how long a member has been unresponsive, and advises on replacing it. */
 import { formatDuration } from "../../api/kinds/duration";
 import { names } from "../../api/kinds/names";
 import { isInPods } from "../../api/kinds/podData";
@@ -8,15 +8,13 @@ import { rfc3339 } from "../../kube/time";
 import type { Facts } from "../run/status/facts";
 import type { ObservedInstance } from "../cluster/instance";
 
-/**
- * A pod that is moved, an image that is pulled, a node that reboots: all are done by then, or will not be.
- */
+/** Long enough for a pod to be rescheduled, an image to be pulled or a node to reboot. */
 const LOST_MS = 300_000;
 const MINUTE_MS = 60_000;
-/** As the schema has it. */
+/** The limit in the CRD schema. */
 const PHASE_MAX = 256;
 
-/** Since when a member has not answered, RFC 3339; undefined while it answers, and before it ever did. */
+/** Returns an RFC 3339 time, or undefined if the member is responding or has never responded. */
 export function silentSince({ name, member }: ObservedInstance, { cluster, now }: Facts): string | undefined {
   if (member || isStopped(cluster)) return undefined;
   const before = cluster.status?.members?.find((one) => one.name === name);
@@ -25,20 +23,20 @@ export function silentSince({ name, member }: ObservedInstance, { cluster, now }
 }
 
 /**
- * What to do about a member that is silent for minutes: give its place to a new one. An emptied volume is a
- * new member: it is taken in from the others' data and the old one voted out. Only a primary could do that.
+ * Advises replacing a member that has been unresponsive for minutes. With an empty volume it joins as a new
+ * member and clones the data, and the old member is removed. That requires a primary.
  */
 export function lostAdvice(instance: ObservedInstance, facts: Facts): string | undefined {
   const since = silentSince(instance, facts);
   if (since === undefined || !instance.wanted) return undefined;
   const silentMs = facts.now.getTime() - Date.parse(since);
   if (silentMs < LOST_MS) return undefined;
-  // Whole minutes: the status is not to change every second.
+  // Rounded to whole minutes, so that the status does not change every second.
   const minutes = formatDuration(Math.floor(silentMs / MINUTE_MS) * MINUTE_MS);
   const { name } = instance;
   const where = instance.pod?.node === undefined ? "" : ` on ${instance.pod.node}`;
-  // Among silent members is the one that knows what was acknowledged; and the controller may be the one that
-  // is cut off.
+  // Without a primary, an unresponsive member may be the only one with some acknowledged commits. The
+  // controller itself may also be partitioned.
   if (facts.members.leader === undefined)
     return `silent for ${minutes}${where}. Bring it back and delete no volume: it may hold the only copy of commits`;
   if (isInPods(facts.cluster.spec))
@@ -48,7 +46,7 @@ export function lostAdvice(instance: ObservedInstance, facts: Facts): string | u
   const claims = [names.dataVolume(name), ...extra.map((one) => names.extraVolume(name, one.name))].join(" ");
   const commands = `kubectl delete pvc ${claims} --wait=false; kubectl delete pod ${names.pod(name)} --force`;
   const text = `silent for ${minutes}${where}. If it is lost for good, replace it: ${commands}`;
-  // A command that is cut off in the status would delete too little.
+  // A command that is truncated in the status would delete too little.
   return text.length <= PHASE_MAX
     ? text
     : `silent for ${minutes}${where}. If it is lost for good, delete all its volumes, then pod ${names.pod(name)}`;

@@ -1,4 +1,4 @@
-/** Members that come and go, a recovered cluster: whole runs of the controller. */
+/** Tests scaling, quorum recovery and lost members with full reconciles. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { KubeObject } from "../../kube/objects";
@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 
 describe("scale out", () => {
-  test("new StatefulSets at once; Scaling until the newcomers vote", async () => {
+  test("creates the StatefulSets immediately, and reports Scaling until the new instances are voters", async () => {
     await w.ready();
     w.change({ instances: 5 });
     await w.run();
@@ -44,7 +44,7 @@ describe("scale out", () => {
     expect(w.cluster().status).toMatchObject({ phase: "Ready", ready: "5/5" });
   });
 
-  test("every agent is told who is to be in, and as what", async () => {
+  test("sends the desired members and their roles to the agents", async () => {
     const readReplicas = [{ name: "hourago", delay: "1h" }];
     await w.ready({ instances: 2, witness: {}, readReplicas }, ["shop-0", "shop-1", "shop-witness"]);
     expect([...w.agents.intents.values()][0]?.at(-1)?.members).toEqual([
@@ -55,7 +55,7 @@ describe("scale out", () => {
     ]);
   });
 
-  test("a StatefulSet of that name that belongs to another cluster is not taken", async () => {
+  test("does not take over a StatefulSet that belongs to another cluster", async () => {
     const labels = { "porpoise.dev/cluster": "shop-eu" };
     const metadata = { name: "shop-eu-0", namespace: "retail", labels };
     w.kube.put({ apiVersion: "apps/v1", kind: "StatefulSet", metadata });
@@ -70,7 +70,7 @@ describe("scale out", () => {
 });
 
 describe("scale in", () => {
-  test("an instance goes only when the leader's configuration is without it, and it knows", async () => {
+  test("removes an instance only after both the leader and the instance know that it is no longer a voter", async () => {
     await w.ready();
     w.change({ instances: 2 });
     w.serve(VOTERS, { generation: 1 });
@@ -91,7 +91,7 @@ describe("scale in", () => {
       member("shop-2", { ...w.agents.members.get("shop-0"), ...named("shop-2") }),
     );
     await w.run();
-    expect(w.sets()).toEqual(VOTERS); // Its own configuration still has it.
+    expect(w.sets()).toEqual(VOTERS); // shop-2 still considers itself a voter.
     expect(w.condition("Reconciling").message).toBe(
       "shop-2 leaves: waits for shop-2 to hear that it has no vote.",
     );
@@ -106,7 +106,6 @@ describe("scale in", () => {
     expect(w.cluster().status).toMatchObject({ phase: "Ready", ready: "2/2", instances: 2 });
   });
 
-  /** Its own configuration is of before. */
   function named(name: string): Partial<MemberStatus> {
     const configuration = {
       term: 1,
@@ -118,7 +117,7 @@ describe("scale in", () => {
     return { name, role: "replica", configuration };
   }
 
-  test("without a primary nobody goes", async () => {
+  test("removes no voter while there is no primary", async () => {
     await w.ready();
     w.change({ instances: 1 });
     w.agents.members.clear();
@@ -129,7 +128,7 @@ describe("scale in", () => {
     );
   });
 
-  test("scaleIn delete takes the volume too; deletion.volumes delete alone does not", async () => {
+  test("deletes the volume with storage.scaleIn: delete, but not with deletion.volumes: delete alone", async () => {
     await w.ready({ deletion: { volumes: "delete" } });
     const uid = "set-2";
     const set = w.kube.find("StatefulSet retail/shop-2")!;
@@ -141,7 +140,7 @@ describe("scale in", () => {
     w.agents.members.delete("shop-2");
     w.serve(["shop-0", "shop-1"]);
     await w.run();
-    expect(w.sets()).toContain("shop-2"); // Deleted now, it would take its volume with it.
+    expect(w.sets()).toContain("shop-2"); // Deleting the StatefulSet now would delete its volume.
     w.kube.put({
       apiVersion: "v1",
       kind: "PersistentVolumeClaim",
@@ -162,7 +161,7 @@ describe("scale in", () => {
     expect(w.deleted("PersistentVolumeClaim")).toEqual(["delete PersistentVolumeClaim retail/data-shop-1-0"]);
   });
 
-  test("one that is wanted again gets no vote before its old pod and volume are gone", async () => {
+  test("does not add an instance back until its old pod and volume are gone", async () => {
     await w.ready({ storage: { scaleIn: "delete" } });
     const pod = w.kube.find("Pod retail/shop-2-0")!;
     const ownerReferences = [{ uid: "the set that was removed", controller: true } as never];
@@ -177,7 +176,7 @@ describe("scale in", () => {
     claim({ deletionTimestamp: "2026-11-21T12:00:00Z" });
     await w.run();
     expect(told()?.map(({ name }) => name)).toEqual(["shop-0", "shop-1"]);
-    claim({}); // Only its StatefulSet was made anew: the data stay.
+    claim({}); // Only the StatefulSet was recreated, so the data remains.
     await w.run();
     expect(told()?.map(({ name }) => name)).toEqual(VOTERS);
     w.kube.objects.delete("PersistentVolumeClaim retail/data-shop-2-0");
@@ -188,7 +187,7 @@ describe("scale in", () => {
     expect(told()?.map(({ name }) => name)).toEqual(VOTERS);
   });
 
-  test("a pool goes at once, with its Service and slice: nobody counts on it", async () => {
+  test("removes a pool immediately, with its Service and EndpointSlice", async () => {
     await w.ready({ readReplicas: [{ name: "reports" }] });
     expect(w.kube.find("Service retail/shop-reports")).toBeDefined();
     const labels = { "porpoise.dev/cluster": "shop" };
@@ -203,10 +202,10 @@ describe("scale in", () => {
   });
 });
 
-describe("a recovery after the loss of the majority", () => {
+describe("recovery from quorum loss", () => {
   const NEW = "22222222-2222-4222-8222-222222222222";
 
-  test("the leader's new id is adopted, and the others hear which one was before", async () => {
+  test("adopts the primary's new cluster ID and sends the former ID to the other members", async () => {
     await w.ready();
     const old = w.cluster().metadata.annotations?.["porpoise.dev/cluster-id"] ?? "";
     w.agents.members.clear();
@@ -224,7 +223,7 @@ describe("a recovery after the loss of the majority", () => {
     expect(told).toEqual(
       expect.arrayContaining([expect.objectContaining({ clusterId: NEW, formerClusterIds: [old] })]),
     );
-    expect(w.condition("Stalled").status).toBe("False"); // shop-2 is being rebuilt, not a foreign object.
+    expect(w.condition("Stalled").status).toBe("False"); // shop-2 is being rebuilt, and is not foreign.
     expect(w.cluster().status).toMatchObject({ clusterId: NEW, formerClusterIds: [old], primary: "shop-1" });
     const secret = w.kube.find("Secret retail/shop-system");
     expect(secret?.metadata.annotations).toMatchObject({
@@ -233,7 +232,7 @@ describe("a recovery after the loss of the majority", () => {
     });
   });
 
-  test("a member that only says so, and does not lead, is not believed", async () => {
+  test("ignores a new cluster ID from a member that is not the primary", async () => {
     await w.ready();
     const before = w.cluster().metadata.annotations;
     const claims = { clusterId: NEW, formerClusterIds: [before?.["porpoise.dev/cluster-id"] ?? ""] };
@@ -247,7 +246,7 @@ describe("a recovery after the loss of the majority", () => {
 test.each([
   [1, "kubectl delete pvc data-shop-2-0 volume0-shop-2-0 --wait=false; kubectl delete pod shop-2-0 --force"],
   [8, "delete all its volumes, then pod shop-2-0"],
-])("a member with %i more volumes that is lost", async (count, advice) => {
+])("advises deleting all volumes of a lost member (extra volumes: %i)", async (count, advice) => {
   await w.ready();
   const extra = Array.from({ length: count }, (_, at) => ({
     ...{ name: `volume${at}`, size: "1Gi", mountPath: `/logs/${at}` },
@@ -260,7 +259,7 @@ test.each([
   expect(w.cluster().status?.members?.find(({ name }) => name === "shop-2")?.phase).toContain(advice);
 });
 
-test("a member that does not come back: since when, and what to do", async () => {
+test("reports how long a member has been unresponsive, and how to replace it", async () => {
   await w.ready();
   w.agents.members.delete("shop-2");
   await w.run();
@@ -272,7 +271,7 @@ test("a member that does not come back: since when, and what to do", async () =>
     "silent for 10m. If it is lost for good, replace it: kubectl delete pvc data-shop-2-0 --wait=false; kubectl delete pod shop-2-0 --force",
   );
   expect(w.condition("Replicating").message).toContain("kubectl delete pvc data-shop-2-0");
-  // Nobody leads: whatever the silent one has may be all there is.
+  // Without a primary, the unresponsive member may hold the only copy of some commits.
   w.agents.members.delete("shop-1");
   w.agents.members.delete("shop-0");
   await w.run();

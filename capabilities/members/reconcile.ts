@@ -1,4 +1,4 @@
-/** Asks every agent for its status and tells it the intent when it holds an older one. */
+/** Polls every agent for its status, and sends the intent to those that have an older one. */
 import { depositionOf } from "../../api/kinds/deposed";
 import { siteDelayMs } from "../../api/kinds/siteDelay";
 import type { Intent } from "../../api/wire/intent";
@@ -10,13 +10,13 @@ import type { ObservedInstance } from "../cluster/instance";
 import { heldBy } from "../cluster/stopOrder";
 import type { Observed } from "../run/observed";
 
-/** Pods come and go; the memory of the gone ones is not worth keeping. */
+/** The cache is cleared at this size, which discards the entries of deleted pods. */
 const TOLD_MAX = 10_000;
 
-/** Comes after tls and instances. An agent that does not answer is a finding, no error. */
+/** An unresponsive agent is an observation, not an error. */
 export async function reconcileMembers(context: Context): Promise<Partial<Observed>> {
   const { credentials, instances, exchange } = context.observed;
-  // Without a word of Kubernetes' about them nobody is to say that there are none.
+  // If the instances could not be observed, they must stay unknown instead of becoming an empty list.
   if (!credentials || !instances) return {};
   const isHeld = heldBy(instances) !== undefined;
   const common = {
@@ -31,17 +31,17 @@ export async function reconcileMembers(context: Context): Promise<Partial<Observ
   return { instances: await Promise.all(instances.map(observe)) };
 }
 
-/** A new cluster that is to follow another must know it from its first moment, whatever is known of that. */
+/** A new replica cluster must know its role from the start, even if its source has not been resolved. */
 function siteIn({ cluster, observed, initialised }: Context): Pick<Intent, "site"> {
   const { epoch = 0, writer } = depositionOf(cluster) ?? {};
-  // The other's data may have no row that names this cluster.
+  // Data copied from the source may have no row that names this cluster.
   const copied = observed.exchange?.follows && { begins: true };
   if (writer !== undefined) return { site: { ...observed.site?.followed, deposed: { epoch, writer } } };
   const delayMs = siteDelayMs(cluster.spec);
   const delay = delayMs > 0 ? { delayMs } : {};
   if (observed.site) return { site: { ...observed.site.followed, ...delay, ...copied } };
   if (copied ?? (cluster.spec.replicaOf && !initialised)) return { site: { begins: true, ...delay } };
-  // Nor may a run that has not found the link end the delay.
+  // A reconcile that has not found the link must not remove the delay either.
   return delayMs > 0 ? { site: delay } : {};
 }
 
@@ -55,11 +55,12 @@ async function observeMember(
   const address = addressOf(context, instance);
   if (address === undefined) return undefined;
   const ask = (): Promise<MemberStatus> => agents.status(address, credentials);
-  // One lost second on a busy machine is no finding; two are. An agent that is gone refuses both at once.
+  // Retries once, because one timeout on a busy node means little. A dead agent refuses both attempts
+  // immediately.
   const member = await ask()
     .catch(ask)
     .catch(() => undefined);
-  // An agent that was renewed may know what the one before has left out.
+  // The key includes the bundle, because an updated agent may understand fields that its predecessor dropped.
   const told = `${uid} ${member?.bundle?.sha256 ?? ""}`;
   if (member === undefined || !mustTell(member, intent, lastIntentByPod.get(told))) return member;
   try {
@@ -67,14 +68,14 @@ async function observeMember(
     if (lastIntentByPod.size > TOLD_MAX) lastIntentByPod.clear();
     lastIntentByPod.set(told, JSON.stringify(intent));
   } catch {
-    lastIntentByPod.delete(told); // The next run tells it again; what it said of itself counts.
+    lastIntentByPod.delete(told); // The next reconcile sends it again. The status is still valid.
   }
   return member;
 }
 
 /**
- * Pure. The agent lacks this intent, holds one that no object of ours ever was, or we do not know that it has
- * it.
+ * True if the agent's intent is outdated or has another epoch, or if this exact intent is not known to have
+ * been delivered.
  */
 export function mustTell(
   member: Pick<MemberStatus, "epoch" | "generation">,

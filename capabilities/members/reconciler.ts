@@ -1,4 +1,4 @@
-/** The members as their agents describe them. */
+/** Observes the members through their agents. */
 import type { ClusterEvent } from "../../api/kinds/events";
 import type { Change, Reconciler } from "../run/reconciler";
 import { DEGRADED_MS } from "../run/pace";
@@ -8,17 +8,17 @@ import { dataSafetyConditions } from "./dataSafety";
 import { reconcileMembers } from "./reconcile";
 import { status } from "./status";
 
-/** Kubernetes takes 1,024 characters. */
+/** Kubernetes limits an event's message to 1,024 characters. */
 const MESSAGE_MAX = 1_000;
 
-/** Comes after tls and instances. */
+/** Runs after the TLS and instances reconcilers. */
 export const membersReconciler: Reconciler = {
   name: "members",
   reconcile: reconcileMembers,
   conditions: (facts) => [...conditions(facts), ...dataSafetyConditions(facts)],
   status,
   events: (change) => [...quorumEvents(change), ...endEvents(change)],
-  // A voter that answered a heartbeat late: no watch tells that it does again.
+  // No watch reports the recovery of a voter that briefly missed heartbeats.
   comeAgainMs: (after) =>
     after.phase === "Ready" && conditionIn(after, "FaultTolerant")?.reason === "NoSpareVoter"
       ? DEGRADED_MS
@@ -38,11 +38,11 @@ function quorumEvents({ before, after }: Change): ClusterEvent[] {
   return [{ reason: "QuorumRegained", message }];
 }
 
-/** Of a mysqld that ended by itself: the log that says why may be gone with its container. */
+/** The event includes mysqld's last errors, because the log may disappear with the container. */
 function endEvents({ before, after }: Change): ClusterEvent[] {
   return (after.members ?? []).flatMap(({ name, lastEnd }) => {
     const former = before?.members?.find((one) => one.name === name);
-    // A status of before this was known says nothing of it.
+    // Without a previous status for the member, the exit may be an old one.
     if (former === undefined || lastEnd === undefined || former.lastEnd?.at === lastEnd.at) return [];
     const { how = "", errors = [] } = lastEnd;
     const said = errors.length === 0 ? "It logged no error." : `Its last errors: ${errors.join(" | ")}`;

@@ -1,13 +1,13 @@
 /**
- * Voters that would be lost together: with their node, or with the zone where the spec wants them apart by
- * zones. Pure.
+ * Detects voters that would fail together because they share a node, or a zone if the spec spreads them by
+ * zone.
  */
 import type { ObservedInstance } from "../cluster/instance";
 import { bad, namesOf, type Facts, type Finding } from "../run/status/facts";
 
 const ZONE = "topology.kubernetes.io/zone";
 
-/** The first place whose loss would leave too few to go on; undefined = there is none, or nobody knows. */
+/** Reports the first node or zone whose failure is known to cause quorum loss. */
 export function sharedPlace({ members, cluster }: Facts): Finding | undefined {
   const { all, quorum } = members;
   const voting = all.filter(

@@ -1,4 +1,4 @@
-/** Conditions from what the members observe of their startup and their tablespaces. Pure. */
+/** Derives conditions from what the members report about their startup and their tablespaces. */
 import { GOOD } from "../../api/kinds/conditions";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import {

@@ -1,4 +1,3 @@
-/** The members' part of the status. Pure. */
 import type { FailoverRecord, MemberStatus } from "../../api/wire/memberStatus";
 import { isInPods } from "../../api/kinds/podData";
 import { isForeign } from "../cluster/intent";
@@ -10,7 +9,9 @@ import { lostAdvice, silentSince } from "./lost";
 
 type Member = NonNullable<Status["members"]>[number];
 
-/** What nobody knows now (a version, the last failover) stays as the previous status has it. */
+/**
+ * Values that are currently unknown, such as the version or the last failover, keep their previous values.
+ */
 export function status(facts: Facts): Partial<Status> {
   const { cluster, observed, members } = facts;
   const { instances = [] } = observed;
@@ -38,7 +39,7 @@ function commitsOf({ lossy, group }: MemberStatus): string | undefined {
   return `certified by the group${length > 1 ? `, ${length} writers` : ""}`;
 }
 
-/** Another cluster's volumes have terms too: they must not make ours one that ever had a primary. */
+/** Ignores the terms on another cluster's volumes, which would make this cluster appear initialised. */
 function ownTerm({ members, ...ids }: Facts): number {
   return highestTerm(members.answers.filter((member) => !isForeign(member, ids)));
 }
@@ -71,8 +72,8 @@ function memberOf(instance: ObservedInstance, facts: Facts): Member {
 }
 
 /**
- * Where commits are to be in two zones, an instance without a pod stays where it was: the next run tells the
- * agents so (cluster/zones.ts).
+ * With `spec.failover.zones`, a member without a pod keeps its last zone, which the next intent passes to the
+ * agents.
  */
 function placeOf({ name, pod }: ObservedInstance, { cluster: { spec, status } }: Facts): Partial<Member> {
   const isKept = spec.failover.zones !== undefined;
@@ -81,7 +82,10 @@ function placeOf({ name, pod }: ObservedInstance, { cluster: { spec, status } }:
   return { ...(node !== undefined && { node }), ...(zone !== undefined && { zone }) };
 }
 
-/** In a pod there is the node's whole disk: of what others have there nothing would be copied. */
+/**
+ * An emptyDir volume shares the node's disk. Space used by other pods is excluded, because a clone would not
+ * copy it.
+ */
 function shownDisk(
   { freeBytes, totalBytes, ownBytes }: NonNullable<MemberStatus["disk"]>,
   isShared: boolean,
@@ -90,7 +94,7 @@ function shownDisk(
   return { free: mebibytes(freeBytes), total: mebibytes(total) };
 }
 
-/** Whole MiB: the free space of a busy volume changes all the time, its status need not. */
+/** Rounds down to whole MiB, so that a busy volume changes the status less often. */
 function mebibytes(bytes: number): string {
   return `${Math.floor(bytes / 1024 ** 2)}Mi`;
 }
@@ -100,7 +104,7 @@ function slowest({ answers }: Members): string | undefined {
   return lags.length === 0 ? undefined : `${Math.max(...lags)}ms`;
 }
 
-/** The primary's own record; a bootstrap is no failover. */
+/** Uses the primary's record. A bootstrap does not count as a failover. */
 function lastFailover({ leader, answers }: Members): Status["lastFailover"] {
   const record = leader?.lastFailover;
   if (!record || record.reason === "bootstrap") return undefined;

@@ -1,4 +1,4 @@
-/** Who may be lost: FaultTolerant and the phase with a witness and read replicas. */
+/** Tests FaultTolerant and the phase, including clusters with a witness or read replicas. */
 import { expect, test } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { membersOf } from "../../api/kinds/members";
@@ -10,12 +10,12 @@ import { statusOf } from "../../testkit/controller/status";
 interface Row {
   readonly name: string;
   readonly spec: MySQLClusterSpec;
-  /** Do not answer. */
+  /** The unresponsive members. */
   readonly silent?: readonly string[];
-  /** Of the members in their order; default: none is known. */
+  /** The members' nodes, in spec order. Unknown by default. */
   readonly nodes?: readonly string[];
   readonly zones?: readonly string[];
-  /** Voters in the leader's configuration; default: all that have a vote by the spec. */
+  /** The voters in the leader's configuration. Defaults to those in the spec. */
   readonly voters?: readonly string[];
   readonly tolerant: string;
   readonly phase: string;
@@ -114,7 +114,7 @@ const rows: Row[] = [
   },
 ];
 
-test("two of three volumes emptied: their new members answer, and the majority is lost all the same", () => {
+test("reports quorum loss when two of three volumes are emptied, although their agents respond", () => {
   const voters = ["shop-0.1", "shop-1.1", "shop-2.1"];
   const configuration = { term: 1, version: 1, voters, witnesses: [], k: 1 };
   const instances = ["shop-0", "shop-1", "shop-2"].map((name, i): ObservedInstance => {
@@ -131,7 +131,7 @@ test("two of three volumes emptied: their new members answer, and the majority i
   );
 });
 
-test("all volumes emptied: the data are gone, nobody waits for anything, and a backup is named as the way out", () => {
+test("reports DataLost and advises restoring a backup when all volumes are emptied", () => {
   const fresh = { term: 0, ready: false, phase: "waits for the leader to take it into the cluster" };
   const instances = ["shop-0", "shop-1", "shop-2"].map((name): ObservedInstance => ({
     ...{ name, kind: "voter", group: "", wanted: true },
@@ -151,7 +151,7 @@ test("all volumes emptied: the data are gone, nobody waits for anything, and a b
   expect(stalled?.message).toContain("make it again with spec.bootstrap.restore");
 });
 
-test("a primary whose writers wait for somebody is available, and the condition says for whom", () => {
+test("reports a primary with blocked writes as available, and names the blocker", () => {
   const writesBlocked = {
     since: "2026-12-21T14:02:07.000Z",
     by: "the commit of connection 42 (app from 10.0.0.7)",
@@ -166,33 +166,39 @@ test("a primary whose writers wait for somebody is available, and the condition 
   });
 });
 
-test.each(rows)("$name", ({ spec, silent = [], nodes = [], zones = [], voters, tolerant, phase, quorum }) => {
-  const cluster = sample(spec);
-  const members = membersOf(cluster);
-  const voting = voters ?? members.filter(({ kind }) => kind !== "learner").map((one) => one.name);
-  const alive = voting.filter((name) => !silent.includes(name)).length;
-  const leads: Partial<MemberStatus> = {
-    role: "primary",
-    quorum: { voters: voting.length, needed: Math.floor(voting.length / 2) + 1, alive },
-    configuration: { term: 1, version: 1, voters: voting.map((name) => `${name}.1`), witnesses: [], k: 1 },
-  };
-  const instances = members.map(({ name, kind, group }, i): ObservedInstance => {
-    const base = { name, kind, group, wanted: true };
-    const [node, zone] = [nodes[i], zones[i]];
-    const place = { ...(node && { node }), ...(zone && { zone }) };
-    const pod = { ...place, uid: name, ip: "10.0.0.1", phase: "Running", terminating: false };
-    if (silent.includes(name)) return { ...base, pod };
-    return { ...base, pod, member: member(name, name === "shop-0" ? leads : {}) };
-  });
-  const status = statusOf(cluster, {
-    clusterId: "c",
-    formerClusterIds: [],
-    initialised: true,
-    settings,
-    now: new Date("2026-11-21T12:00:00Z"),
-    observed: { instances, options: {} },
-  });
-  const found = status.conditions?.find(({ type }) => type === "FaultTolerant");
-  expect({ phase: status.phase, tolerant: `${found?.status}/${found?.reason}` }).toEqual({ phase, tolerant });
-  if (quorum) expect(`${status.quorum?.alive}/${status.quorum?.voters}`).toBe(quorum);
-});
+test.each(rows)(
+  "FaultTolerant is $tolerant with $name",
+  ({ spec, silent = [], nodes = [], zones = [], voters, tolerant, phase, quorum }) => {
+    const cluster = sample(spec);
+    const members = membersOf(cluster);
+    const voting = voters ?? members.filter(({ kind }) => kind !== "learner").map((one) => one.name);
+    const alive = voting.filter((name) => !silent.includes(name)).length;
+    const leads: Partial<MemberStatus> = {
+      role: "primary",
+      quorum: { voters: voting.length, needed: Math.floor(voting.length / 2) + 1, alive },
+      configuration: { term: 1, version: 1, voters: voting.map((name) => `${name}.1`), witnesses: [], k: 1 },
+    };
+    const instances = members.map(({ name, kind, group }, i): ObservedInstance => {
+      const base = { name, kind, group, wanted: true };
+      const [node, zone] = [nodes[i], zones[i]];
+      const place = { ...(node && { node }), ...(zone && { zone }) };
+      const pod = { ...place, uid: name, ip: "10.0.0.1", phase: "Running", terminating: false };
+      if (silent.includes(name)) return { ...base, pod };
+      return { ...base, pod, member: member(name, name === "shop-0" ? leads : {}) };
+    });
+    const status = statusOf(cluster, {
+      clusterId: "c",
+      formerClusterIds: [],
+      initialised: true,
+      settings,
+      now: new Date("2026-11-21T12:00:00Z"),
+      observed: { instances, options: {} },
+    });
+    const found = status.conditions?.find(({ type }) => type === "FaultTolerant");
+    expect({ phase: status.phase, tolerant: `${found?.status}/${found?.reason}` }).toEqual({
+      phase,
+      tolerant,
+    });
+    if (quorum) expect(`${status.quorum?.alive}/${status.quorum?.voters}`).toBe(quorum);
+  },
+);

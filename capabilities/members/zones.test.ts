@@ -1,4 +1,4 @@
-/** `spec.failover.zones`: what the agents are told, and what people read. */
+/** Tests the intent and the conditions for `spec.failover.zones`. */
 import { expect, test } from "vitest";
 import type { SecondZone } from "../../api/wire/memberStatus";
 import { instanceHost } from "../../api/kinds/names";
@@ -7,7 +7,7 @@ import { PlayedCluster } from "../../testkit/controller/playedCluster";
 
 const ZONE = "topology.kubernetes.io/zone";
 
-/** shop-0, the primary, and shop-1 in zone a, shop-2 in b. */
+/** Places shop-0 (the primary) and shop-1 in zone a, and shop-2 in zone b. */
 async function inZones(): Promise<PlayedCluster> {
   const played = new PlayedCluster();
   await played.ready({ failover: { zones: "required" } });
@@ -23,7 +23,7 @@ async function inZones(): Promise<PlayedCluster> {
 const told = (played: PlayedCluster) =>
   played.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.at(-1)?.zones;
 
-test("an instance whose pod is away stays where it was, however long that takes", async () => {
+test("keeps the last known zone of an instance without a pod", async () => {
   const played = await inZones();
   const zones = { rule: "required", of: { "shop-0": "a", "shop-1": "a", "shop-2": "b" } };
   expect(told(played)).toEqual(zones);
@@ -44,7 +44,7 @@ test.each<[SecondZone["is"], string[], available: string, message: RegExp | unde
   ["suspended", ["shop-2"], "True", /^shop-2 is away, so commits are held in zone a alone/],
   ["begins", ["shop-1"], "True", /^Commits may be held in one zone only until shop-1 follows anew/],
   ["impossible", [], "True", /^failover\.zones asks for commits in two zones, and no voting instance/],
-])("%s", async (is, members, available, message) => {
+])("reports the conditions for second-zone state %s", async (is, members, available, message) => {
   const played = await inZones();
   const leader = played.agents.members.get("shop-0")!;
   played.agents.members.set("shop-0", { ...leader, secondZone: { is, members } });

@@ -1,4 +1,4 @@
-/** What `spec.failover.zones` means for the conditions, by the primary's own word. Pure. */
+/** Derives the conditions for `spec.failover.zones` from the primary's report. */
 import type { SecondZone } from "../../api/wire/memberStatus";
 import { bad, type Facts, type Finding } from "../run/status/facts";
 
@@ -16,10 +16,10 @@ const REMEDY: Readonly<Record<SecondZone["is"], (members: string, own: string) =
     "failover.zones asks for commits in two zones, and no voting instance with data is known to be in another than the primary. Place one elsewhere; Kubernetes writes zones on pods from 1.35 on.",
 };
 
-/** A word of a later release is none that this one could explain. */
+/** A state from a later release cannot be explained, and is ignored. */
 const isKnown = (is: string): is is SecondZone["is"] => Object.hasOwn(REMEDY, is);
 
-/** What is amiss; undefined = nothing. An agent that says nothing has not heard of it yet. */
+/** An agent that reports no state has not received the setting yet. */
 function missing({ cluster, members, observed: { instances = [] } }: Facts): string | undefined {
   const { leader } = members;
   if (cluster.spec.failover.zones === undefined || !leader) return undefined;
@@ -29,14 +29,14 @@ function missing({ cluster, members, observed: { instances = [] } }: Facts): str
   return REMEDY[is](who.join(", "), zone === undefined ? "the primary's zone" : `zone ${zone}`);
 }
 
-/** Writes wait for another zone. */
+/** Returns a finding if writes are blocked until another zone is available. */
 export function waitingForZone(facts: Facts): Finding | undefined {
   if (facts.members.leader?.secondZone?.is !== "waits") return undefined;
   const text = missing(facts);
   return text === undefined ? undefined : bad("Available", "OneZone", text);
 }
 
-/** The loss of one zone could lose commits. */
+/** Returns a finding if the loss of one zone could lose commits. */
 export function inOneZone(facts: Facts): Finding | undefined {
   const text = missing(facts);
   return text === undefined ? undefined : bad("FaultTolerant", "OneZone", text);

@@ -1,7 +1,4 @@
-/**
- * The sizes of pools that are objects of their own (MySQLReadPool), as a watch brings them: a cluster without
- * any costs no request.
- */
+/** Caches MySQLReadPools from the watch, so that a cluster without any costs no API request. */
 import { MYSQLREADPOOL_KIND, type MySQLReadPool } from "../../api/kinds/mysqlreadpool";
 import type { KubeObject } from "../../kube/objects";
 import { clusterOf } from "../../kube/watchEvents";
@@ -12,10 +9,10 @@ export class PoolBook {
   readonly kind = { kind: MYSQLREADPOOL_KIND, trim: (object: KubeObject): KubeObject => object };
   private readonly pools = new Map<string, ReadPool>();
 
-  /** `wake`: somebody has changed a size in this cluster. */
+  /** `wake` is called with the cluster's key when a pool's size changes. */
   constructor(private readonly wake: (cluster: string) => void = () => undefined) {}
 
-  /** A watch brought it, or a list. Our own words in its status are no news. */
+  /** Stores an object from a watch or a list. A status-only change does not wake the cluster. */
   note(object: KubeObject): void {
     const pool = object as ReadPool;
     const key = keyOf(pool);
@@ -26,12 +23,11 @@ export class PoolBook {
     if (cluster !== undefined && isNews) this.wake(cluster);
   }
 
-  /** It is not there any more. */
   forget(pool: ReadPool): void {
     this.pools.delete(keyOf(pool));
   }
 
-  /** Those about this cluster, the oldest first. */
+  /** Returns the oldest first. */
   of(cluster: string): readonly ReadPool[] {
     const age = ({ metadata }: ReadPool): string => `${metadata.creationTimestamp ?? ""} ${metadata.name}`;
     return [...this.pools.values()]

@@ -1,15 +1,15 @@
-/** What MySQLReadPools mean for a cluster: how large its pools are to be, and what each is told. Pure. */
+/** Derives pool sizes from MySQLReadPools, and builds their status. */
 import { GOOD, setCondition, type Condition } from "../../api/kinds/conditions";
 import { LABEL } from "../../api/kinds/labels";
 import type { ReadReplicas } from "../../api/kinds/members";
 import type { MySQLReadPoolStatus } from "../../api/kinds/mysqlreadpool";
 import type { ReadPool } from "./book";
 
-/** Of two objects about one pool the older one counts. */
+/** If two objects refer to the same pool, the older one wins. `pools` must be sorted oldest first. */
 export const inCharge = (pools: readonly ReadPool[], name: string): ReadPool | undefined =>
   pools.find(({ spec }) => spec.pool === name);
 
-/** spec.readReplicas with the sizes that are asked for; undefined = it has them. */
+/** Returns `spec.readReplicas` with the requested sizes, or undefined if nothing changes. */
 export function sized(
   readReplicas: readonly ReadReplicas[] | undefined,
   pools: readonly ReadPool[],
@@ -23,14 +23,14 @@ export function sized(
 
 export interface Found {
   readonly cluster: string;
-  /** Instances that there are, by pool. */
+  /** The instance counts by pool name. */
   readonly there: Readonly<Record<string, { readonly all: number; readonly ready: number } | undefined>>;
   readonly pools: readonly ReadPool[];
   /** RFC 3339. */
   readonly now: string;
 }
 
-/** What keeps it from having any effect; undefined = nothing. */
+/** Returns why the MySQLReadPool has no effect, if that is so. */
 function obstacle({ metadata, spec }: ReadPool, { cluster, there, pools }: Found): string | undefined {
   const first = inCharge(pools, spec.pool)?.metadata.name;
   if (first !== undefined && first !== metadata.name)
