@@ -67,12 +67,14 @@ describe("stopping a cluster", () => {
     expect(told).toEqual([true, true, true]);
     expect(sizes()).toEqual({ "shop-0": 1, "shop-1": 1, "shop-2": 1 });
     expect(phase()).toBe("Updating");
-    expect(waits()).toBe("Stops: waits for shop-1 to let waiting commits end and close.");
+    expect(waits()).toBe(
+      "Stopping the cluster: waiting for shop-1 to finish pending commits and stop accepting writes.",
+    );
     close();
     await w.run();
     expect(sizes()).toEqual({ "shop-0": 0, "shop-1": 1, "shop-2": 0 });
     await w.run();
-    expect(waits()).toBe("Stops: waits for shop-0, shop-2 to go down.");
+    expect(waits()).toBe("Stopping the cluster: waiting for shop-0, shop-2 to shut down.");
     takeDown();
     await w.run();
     expect(sizes()).toEqual({ "shop-0": 0, "shop-1": 0, "shop-2": 0 });
@@ -138,12 +140,12 @@ describe("starting a cluster", () => {
     await w.run();
     expect(sizes()).toEqual({ "shop-0": 1, "shop-1": 1, "shop-2": 1 });
     expect(phase()).toBe("Updating");
-    expect(waits()).toMatch(/^Starts: shop-0 has no pod yet/);
+    expect(waits()).toMatch(/^Starting the cluster\. shop-0: pod does not exist yet/);
     w.kubernetes();
     w.serve(VOTERS);
     await w.run();
     expect(phase()).toBe("Ready");
-    expect(w.events("Started")).toEqual(["Started: shop-0 takes writes in term 1."]);
+    expect(w.events("Started")).toEqual(["Started the cluster: shop-0 is accepting writes in term 1."]);
     expect(w.events("QuorumLost")).toEqual([]);
     const told = [...w.agents.intents.values()].map((intents) => intents.at(-1)?.stopped);
     expect(told).toEqual([undefined, undefined, undefined]);

@@ -11,15 +11,18 @@ export function volumesDeleted({ observed, members, cluster }: Facts): readonly 
   const [first] = deleted;
   if (!first) return [];
   const which = deleted.map(({ name }) => names.dataVolume(name)).join(", ");
-  const them = deleted.length === 1 ? "it goes with its pod" : "they go with their pods";
+  const problem =
+    deleted.length === 1
+      ? `Volume ${which} was deleted while in use and will be lost when its pod stops.`
+      : `Volumes ${which} were deleted while in use and will be lost when their pods stop.`;
   const c = cluster.metadata.name;
   // Counts the voters in the spec, because the live count drops briefly during a replacement.
   const voters = members.all.filter(({ kind }) => kind !== "learner").length;
   const isMended = deleted.every(({ kind }) => kind === "learner") || toleratedLosses(voters) > 0;
   const next = isMended
-    ? "Each instance gets a new one, in turn, with the others' data. Stop nothing until then."
-    : `Delete no pod and stop nothing: ${c} has no majority without it. Add instances at once, then it gets a new one: kubectl scale mysql ${c} --replicas=3`;
-  return [bad("StorageHealthy", "Deleted", `Deleted while in use: ${which}; ${them}. ${next}`)];
+    ? "Each affected instance will be rebuilt in turn on a new volume. Do not stop the cluster or its pods until then."
+    : `Do not delete any pod or stop the cluster, because ${c} would lose quorum. Add instances now, so that the data can be cloned to new volumes: kubectl scale mysql ${c} --replicas=3`;
+  return [bad("StorageHealthy", "Deleted", `${problem} ${next}`)];
 }
 
 /**

@@ -10,8 +10,14 @@ export function causeOf(members: readonly MemberStatus[]): string | undefined {
   const [[, [first = ""] = []] = []] = whose;
   if (first === "") return undefined;
   const each = [...whose].map(([why, who]) => `${who.join(", ")}: ${why}`).join("; ");
-  // What is wrong with the user's key says itself what to do.
-  if ([...whose.keys()].every((why) => /\bof Secret |^Secret /.test(why))) return each;
+  if (members.every((member) => member.cause === undefined || includesRemedy(member))) return each;
   const log = `kubectl logs ${names.pod(first)}`;
-  return `${each}. Where that names an option, set another value in spec.config; else see: ${log}`;
+  return `${each}. If the error names a MySQL option, correct it in spec.config. Otherwise, run: ${log}`;
+}
+
+/** A keyring error includes its own remedy. Agents up to 0.3.0 send no `causeReason`, so their text is matched. */
+function includesRemedy({ cause = "", causeReason }: MemberStatus): boolean {
+  return causeReason === undefined
+    ? /\bof Secret |^Secret /.test(cause)
+    : causeReason === "KeyringUnavailable";
 }

@@ -36,7 +36,11 @@ function available(facts: Facts): Finding {
   if (isStopped(cluster)) return closing(writers);
   const { exchange } = facts.observed;
   if (exchange?.closed && writers.length === 0)
-    return bad("Available", "NoPrimary", `Closed while MySQLRestore ${exchange.name} exchanges the data.`);
+    return bad(
+      "Available",
+      "NoPrimary",
+      `The cluster is unavailable while MySQLRestore ${exchange.name} swaps the data.`,
+    );
   if (writers.length === 0) return withoutPrimary(facts);
   const waiting = waitingForZone(facts);
   if (waiting) return waiting;
@@ -55,60 +59,69 @@ function available(facts: Facts): Finding {
 }
 
 const following = ({ cluster, observed }: Facts, leader: MemberStatus): string =>
-  `${leader.name} is primary ${inTerm(leader)} and follows ${observed.site?.name ?? cluster.status?.replicaOf?.source ?? "another cluster"}: reads are served, writes of clients are refused.`;
+  `${leader.name} is the primary ${inTerm(leader)} and replicates from ${observed.site?.name ?? cluster.status?.replicaOf?.source ?? "another cluster"}. It serves reads and rejects client writes.`;
 
 function readOnly({ cluster, members: { writers } }: Facts): string {
-  const who = writers.map((writer) => `${writer.name} is primary ${inTerm(writer)}`).join(", ");
+  const who = writers.map((writer) => `${writer.name} is the primary ${inTerm(writer)}`).join(", ");
   const next = cluster.spec.readOnly
-    ? "Set spec.readOnly: false to let clients write"
-    : "It is about to hand over";
-  return `${who}, and refuses writes of clients; reads are served. ${next}.`;
+    ? "Set spec.readOnly: false to allow writes"
+    : "Writes will be allowed after the upcoming switchover or restart";
+  return `${who}. It serves reads and rejects client writes. ${next}.`;
 }
 
 const serving = (writer: MemberStatus): string =>
-  `${writer.name} takes writes ${inTerm(writer)}${crowded(writer)}.${otherWriters(writer)}${blocked(writer)}`;
+  `${writer.name} is accepting writes ${inTerm(writer)}${crowded(writer)}.${otherWriters(writer)}${blocked(writer)}`;
 
 function otherWriters({ name, group }: MemberStatus): string {
   const others = group?.writers.filter((writer) => writer !== name) ?? [];
-  return others.length === 0 ? "" : ` Further writers: ${others.join(", ")}.`;
+  return others.length === 0 ? "" : ` Other writers: ${others.join(", ")}.`;
 }
 
 function withoutPrimary(facts: Facts): Finding {
   const { members, initialised, cluster } = facts;
   const { answers, all, quorum, missing } = members;
   const cause = causeOf(answers);
-  if (isEmptied(facts)) return bad("Available", "NoPrimary", "Every volume is empty.");
-  if (!initialised)
-    return bad("Available", "NoPrimary", `The cluster is being made: ${cause ?? progress(all)}.`);
+  if (isEmptied(facts))
+    return bad("Available", "NoPrimary", "There is no primary because all data volumes are empty.");
+  if (!initialised) return bad("Available", "NoPrimary", `Creating the cluster. ${cause ?? progress(all)}.`);
   const isLost = lacksVolumes(members);
   if (isStarting(cluster, members) && !isLost) return bad("Available", "Stopped", starting(members));
   if (answers.length === 0 && all.some(({ pod }) => pod?.phase === "Running"))
-    return { ...bad("Available", "NoPrimary", "No agent answers the controller."), status: "Unknown" };
+    return {
+      ...bad("Available", "NoPrimary", "No agent is responding to the controller."),
+      status: "Unknown",
+    };
   if (quorum.alive < quorum.needed) {
-    const text = `${quorum.alive} of ${quorum.voters} voters answer, ${quorum.needed} are needed`;
-    const why = isLost ? ", whose volumes are empty" : "";
+    const text = `No quorum: ${describeLiveVoters(quorum)}, but ${formatCount(quorum.needed, "is", "are")} required`;
+    const why = isLost ? " (data volume is empty)" : "";
     return bad(
       "Available",
       "NoQuorum",
-      `${text}; missing: ${missing.join(", ")}${why}.${fencedAdvice(members)}`,
+      `${text}. Missing: ${missing.join(", ")}${why}.${fencedAdvice(members)}`,
     );
   }
-  const text = `No primary yet; highest term ${highestTerm(answers)}. ${cause ?? progress(all)}.`;
+  const text = `No primary is available yet (highest term: ${highestTerm(answers)}). ${cause ?? progress(all)}.`;
   return bad("Available", "NoPrimary", text);
 }
 
-/** Whoever did that can undo it. */
+const describeLiveVoters = ({ alive, voters }: Facts["members"]["quorum"]): string =>
+  `${alive} of ${formatCount(voters, "voter")} ${alive === 1 ? "is" : "are"} available`;
+
 function fencedAdvice({ all }: Facts["members"]): string {
   const names = all.filter(({ member }) => member?.fenced).map(({ name }) => name);
   return names.length === 0
     ? ""
-    : ` Fenced: ${names.join(", ")}. Back: kubectl porpoise unfence ${names.join(" ")}`;
+    : ` Fenced: ${names.join(", ")}. To unfence, run: kubectl porpoise unfence ${names.join(" ")}`;
 }
 
 function closing(writers: readonly MemberStatus[]): Finding {
   return writers.length > 0
-    ? good("Available", writers.map(({ name }) => `${name} is about to close.`).join(" "))
-    : bad("Available", "Stopped", "spec.stopped is true: nothing is served, the volumes stay.");
+    ? good("Available", writers.map(({ name }) => `${name} is about to stop accepting writes.`).join(" "))
+    : bad(
+        "Available",
+        "Stopped",
+        "The cluster is stopped and its volumes are kept. Set spec.stopped: false to start it.",
+      );
 }
 
 /**
@@ -116,13 +129,15 @@ function closing(writers: readonly MemberStatus[]): Finding {
  * know.
  */
 const blocked = ({ writesBlocked }: MemberStatus): string =>
-  writesBlocked === undefined ? "" : ` Since ${writesBlocked.since} writes wait for ${writesBlocked.by}.`;
+  writesBlocked === undefined
+    ? ""
+    : ` Since ${writesBlocked.since}, writes have been waiting for ${writesBlocked.by}.`;
 
 /** Existing connections can still write, so the cluster remains available. */
 const crowded = ({ crowd }: MemberStatus): string =>
   crowd === undefined
     ? ""
-    : `; its ${crowd}. Raise max_connections, or end some as root: CALL porpoise.kill_connection(id)`;
+    : `, but ${crowd}. Increase max_connections, or close connections as root with CALL porpoise.kill_connection(id)`;
 
 /**
  * True when one more failure would not stop writes. With emptyDir storage, the message also warns of data
@@ -132,34 +147,43 @@ function faultTolerant(facts: Facts): Finding {
   const found = lossTolerant(facts);
   const { voters } = facts.members.quorum;
   if (!isInPods(facts.cluster.spec) || isEmptied(facts)) return found;
-  const many =
-    voters === 1 ? "its end loses all of them" : `the end of ${electionQuorum(voters)} at once may lose them`;
-  return { ...found, message: `${found.message} The data are in the pods: ${many}.` };
+  const risk =
+    voters === 1
+      ? "an emptyDir volume and will be lost if the pod is deleted"
+      : `emptyDir volumes and may be lost if ${electionQuorum(voters)} pods are deleted at the same time`;
+  return { ...found, message: `${found.message} The data is in ${risk}.` };
 }
 
 function lossTolerant(facts: Facts): Finding {
   const { members } = facts;
-  if (isEmptied(facts)) return bad("FaultTolerant", "NoSpareVoter", "Every volume is empty: nobody votes.");
+  if (isEmptied(facts))
+    return bad("FaultTolerant", "NoSpareVoter", "There are no voters because all data volumes are empty.");
   const { voters, needed, alive } = members.quorum;
   const asked = members.all.filter(({ kind }) => kind !== "learner").length;
   if (asked === 1 && voters === 1)
-    return bad("FaultTolerant", "SingleInstance", "One instance: its loss stops the cluster.");
+    return bad(
+      "FaultTolerant",
+      "SingleInstance",
+      "The cluster has a single instance, and is unavailable if it fails.",
+    );
   if (asked === 2 && voters <= 2) {
-    const remedy = facts.cluster.spec.topology === "group" ? "Set instances: 3" : "Add witness: {}";
-    const why = `the loss of either stops writes, and nobody takes over. ${remedy}.`;
-    return bad("FaultTolerant", "TwoVoters", `Two voters, no witness: ${why}`);
+    const remedy = facts.cluster.spec.topology === "group" ? "Set spec.instances: 3" : "Add spec.witness: {}";
+    const risk = "If either fails, writes stop and no failover is possible.";
+    return bad("FaultTolerant", "TwoVoters", `The cluster has two voters and no witness. ${risk} ${remedy}.`);
   }
   const spare = alive - needed;
   if (spare < 1) {
-    const out = voters < asked ? ` (${asked} are wanted)` : "";
-    const text = `${alive} of ${voters} voters answer${out}: the next loss stops writes.`;
+    const out = voters < asked ? ` (the spec requests ${asked})` : "";
+    const text = `${describeLiveVoters(members.quorum)}${out}. The cluster cannot tolerate another failure.`;
     return bad("FaultTolerant", "NoSpareVoter", text);
   }
   const shared = lossyCommits(facts) ?? inOneZone(facts) ?? sharedPlace(facts);
   if (shared) return shared;
+  const maximum = toleratedLosses(voters);
+  const tolerance = formatCount(spare, "failure") + (spare < maximum ? ` (normally ${maximum})` : "");
   return good(
     "FaultTolerant",
-    `${alive} of ${voters} voters answer; ${spare} of ${toleratedLosses(voters)} losses to go.`,
+    `${describeLiveVoters(members.quorum)}. The cluster can tolerate ${tolerance}.`,
   );
 }
 
@@ -169,27 +193,29 @@ function replicating(facts: Facts): Finding {
   const diverged = members.answers.filter(({ errant }) => errant !== "");
   if (diverged.length > 0) {
     const details = diverged.map(({ name, errant }) => `${name} has ${errant}`).join("; ");
-    return bad("Replicating", "Diverged", `Transactions that nobody else has: ${details}.`);
+    return bad("Replicating", "Diverged", `Found errant transactions: ${details}.`);
   }
   const absent = members.all.filter(({ member }) => member?.ready !== true);
   if (!initialised || absent.length > 0) {
-    const each = absent.map((one) => `${one.name} ${lostAdvice(one, facts) ?? doing(one)}`);
-    return bad("Replicating", "Broken", `Not serving: ${each.join("; ")}.`);
+    const each = absent.map((one) => `${one.name}: ${lostAdvice(one, facts) ?? doing(one)}`);
+    return bad("Replicating", "Broken", `Not all members are ready. ${each.join("; ")}.`);
   }
   const mostMs = lagMaxMs(cluster);
   const late = members.answers.filter(({ lagMs = 0, delayMs = 0 }) => lagMs > mostMs + delayMs);
   if (late.length > 0) {
     const why = ({ lagsFor }: MemberStatus): string => (lagsFor === undefined ? "" : ` (${lagsFor})`);
-    const each = late.map((one) => `${one.name} by ${Math.round((one.lagMs ?? 0) / 1_000)} s${why(one)}`);
+    const each = late.map(
+      (one) => `${one.name} is ${Math.round((one.lagMs ?? 0) / 1_000)} s behind${why(one)}`,
+    );
     const details = each.join(", ");
-    return bad("Replicating", "Lagging", `Behind the primary: ${details}.`);
+    return bad("Replicating", "Lagging", `Replication lag is too high: ${details}.`);
   }
-  return good("Replicating", "Every instance serves.");
+  return good("Replicating", "All members are ready and within the replication lag limit.");
 }
 
 /** Reports Stalled when pods are running but none of their agents responds. */
 function unreachable({ initialised, members }: Facts): readonly Finding[] {
   if (!initialised || members.answers.length > 0) return [];
   if (!members.all.some(({ pod }) => pod?.phase === "Running")) return [];
-  return [stuck("AgentUnreachable", `No agent answers: ${progress(members.all)}.`)];
+  return [stuck("AgentUnreachable", `No agent is responding to the controller. ${progress(members.all)}.`)];
 }

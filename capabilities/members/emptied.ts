@@ -33,11 +33,11 @@ export function emptied(facts: Facts): readonly Finding[] {
   const { metadata, spec } = facts.cluster;
   const { name } = metadata;
   if (isInPods(spec)) {
-    const again = `No empty cluster takes their place: delete ${name} and make it again`;
-    const backup = "without spec.storage.emptyDir it can begin with a backup (spec.bootstrap.restore)";
-    return [stuck("DataLost", `The data are gone with the pods of ${name}. ${again}; ${backup}.`)];
+    const again = `The cluster will not be reinitialised automatically: delete ${name} and recreate it`;
+    const backup = "To start from a backup, remove spec.storage.emptyDir and set spec.bootstrap.restore";
+    return [stuck("DataLost", `All data was lost with the pods of ${name}. ${again}. ${backup}.`)];
   }
   const volumes = `kubectl delete pvc -l ${LABEL.cluster}=${name}`;
-  const remedy = `Restore a backup: delete ${name} and its volumes (${volumes}), then make it again with spec.bootstrap.restore.`;
-  return [stuck("DataLost", `The data are gone: every volume of ${name} is empty. ${remedy}`)];
+  const remedy = `To restore a backup, delete ${name} and its volumes (${volumes}), then recreate it with spec.bootstrap.restore.`;
+  return [stuck("DataLost", `All data has been lost: every volume of ${name} is empty. ${remedy}`)];
 }

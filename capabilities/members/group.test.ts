@@ -8,7 +8,7 @@ test.each([
     group: { multiPrimary: true },
     writers: ["shop-0", "shop-2"],
     told: "one",
-    said: /Further writers: shop-2\.$/,
+    said: /Other writers: shop-2\.$/,
     many: ", 2 writers",
   },
   {

@@ -22,17 +22,26 @@ test("reports nothing if all members use the same key or encryption is off", () 
 test("reports a missing key Secret while all members are still running", () => {
   const problem = "Secret vault is missing, or has no key";
   expect(said(ENCRYPTED, { closedBy: "a", problem }, { closedBy: "a", problem })).toEqual([
-    `Stalled SecretIncomplete: ${problem}: shop-0, shop-1 would not start again. Put the key back.`,
+    `Stalled SecretIncomplete: ${problem}. Restore the key, or shop-0, shop-1 will be unable to restart.`,
   ]);
 });
 
 test("asks to keep the previous key while members use different keys", () => {
   expect(said(ENCRYPTED, { closedBy: "a" }, { closedBy: "b" })).toEqual([
-    "Reconciling Updating: The key of the data is being replaced: keep the former one as key.former until this is over.",
+    "Reconciling Updating: The encryption key is being rotated. Keep the previous key in the Secret as key.former until the rotation completes.",
   ]);
 });
 
-test("a member without its key says what to do, and no option is to blame", () => {
+test.each([
+  { causeReason: "KeyringUnavailable", cause: "the key is missing", hasAdvice: false },
+  { causeReason: "Other", cause: "Secret vault is missing", hasAdvice: true },
+  { causeReason: "FutureReason", cause: "Secret vault is missing", hasAdvice: true },
+])("chooses the remedy by reason $causeReason, regardless of the text", ({ hasAdvice, ...status }) => {
+  const message = causeOf([{ name: "shop-0", ...status } as unknown as MemberStatus]);
+  expect(message?.includes("spec.config")).toBe(hasAdvice);
+});
+
+test("recognises the keyring error of a 0.3.0 agent by its text, and adds no advice about options", () => {
   const cause =
     "Secret vault is missing, or has no key. Put that key back, or beside the new one as key.former";
   expect(causeOf([{ name: "shop-0", cause } as unknown as MemberStatus])).toBe(`shop-0: ${cause}`);

@@ -16,7 +16,10 @@ function unusable(members: readonly MemberStatus[]): Finding[] {
   if (first === undefined) return [];
   const who = [first, ...others].map(({ name }) => name).join(", ");
   return [
-    stuck("SecretIncomplete", `${first.keyring?.problem}: ${who} would not start again. Put the key back.`),
+    stuck(
+      "SecretIncomplete",
+      `${first.keyring?.problem}. Restore the key, or ${who} will be unable to restart.`,
+    ),
   ];
 }
 
@@ -24,6 +27,6 @@ function unusable(members: readonly MemberStatus[]): Finding[] {
 function beingReplaced(members: readonly MemberStatus[], key: string): Finding[] {
   const keys = new Set(members.flatMap(({ keyring }) => keyring?.closedBy ?? []));
   if (keys.size < 2) return [];
-  const message = `The key of the data is being replaced: keep the former one as ${key}.former until this is over.`;
+  const message = `The encryption key is being rotated. Keep the previous key in the Secret as ${key}.former until the rotation completes.`;
   return [{ type: "Reconciling", status: "True", reason: "Updating", message }];
 }

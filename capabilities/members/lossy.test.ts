@@ -3,10 +3,15 @@ import { instanceHost } from "../../api/kinds/names";
 import { PlayedCluster } from "../../testkit/controller/playedCluster";
 
 test.each([
-  ["async", true, "LossyAsync", /^topology is async: .* lost when shop-0 is\. With topology: raft/],
-  ["raft", true, "LossyAsync", /^Commits do not wait for replicas yet: /],
-  ["raft", undefined, "AsExpected", /^3 of 3 voters answer/],
-  ["async", undefined, "AsExpected", /^3 of 3 voters answer/],
+  [
+    "async",
+    true,
+    "LossyAsync",
+    /^Replication is asynchronous, .* lost if shop-0 fails\. Set spec\.topology: raft/,
+  ],
+  ["raft", true, "LossyAsync", /^Commits remain asynchronous until /],
+  ["raft", undefined, "AsExpected", /^3 of 3 voters are available/],
+  ["async", undefined, "AsExpected", /^3 of 3 voters are available/],
 ] as const)(
   "reports the risk of data loss for topology %s when the primary reports lossy: %s",
   async (topology, lossy, reason, message) => {
@@ -18,7 +23,7 @@ test.each([
     const said = played.condition("FaultTolerant");
     expect(said.reason).toBe(reason);
     expect(said.message).toMatch(message);
-    expect(played.cluster().status?.commits).toBe(lossy && "lossy: they wait for no replica");
+    expect(played.cluster().status?.commits).toBe(lossy && "lossy: asynchronous replication");
     const told = played.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.at(-1)?.lossy;
     expect(told).toEqual(topology === "async" ? { waitMs: 300_000 } : undefined);
   },

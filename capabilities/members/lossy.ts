@@ -1,14 +1,14 @@
 /** Derives FaultTolerant for a primary that reports asynchronous commits. */
 import { bad, type Facts, type Finding } from "../run/status/facts";
 
-const REMEDY = "With topology: raft none is.";
+const REMEDY = "Set spec.topology: raft to prevent this.";
 
 /** Returns a finding if a failover could lose acknowledged commits. */
 export function lossyCommits({ cluster, members: { leader } }: Facts): Finding | undefined {
   if (leader?.lossy !== true) return undefined;
   const text =
     cluster.spec.topology === "async"
-      ? `topology is async: commits wait for no replica, and the last of them are lost when ${leader.name} is. ${REMEDY}`
-      : `Commits do not wait for replicas yet: enough of them must have caught up with ${leader.name} first.`;
+      ? `Replication is asynchronous, so the most recent commits can be lost if ${leader.name} fails. ${REMEDY}`
+      : `Commits remain asynchronous until enough replicas have caught up with ${leader.name}.`;
   return bad("FaultTolerant", "LossyAsync", text);
 }

@@ -38,16 +38,16 @@ export function lostAdvice(instance: ObservedInstance, facts: Facts): string | u
   // Without a primary, an unresponsive member may be the only one with some acknowledged commits. The
   // controller itself may also be partitioned.
   if (facts.members.leader === undefined)
-    return `silent for ${minutes}${where}. Bring it back and delete no volume: it may hold the only copy of commits`;
+    return `unresponsive for ${minutes}${where}. Bring it back online, and do not delete its volume: it may hold the only copy of some commits`;
   if (isInPods(facts.cluster.spec))
-    return `silent for ${minutes}${where}. If it is lost for good, replace it: kubectl delete pod ${names.pod(name)} --force`;
+    return `unresponsive for ${minutes}${where}. If it is permanently lost, run: kubectl delete pod ${names.pod(name)} --force`;
   // Each of its volumes may be tied to the node.
   const extra = instance.kind === "witness" ? [] : extraVolumes(facts.cluster.spec.storage);
   const claims = [names.dataVolume(name), ...extra.map((one) => names.extraVolume(name, one.name))].join(" ");
   const commands = `kubectl delete pvc ${claims} --wait=false; kubectl delete pod ${names.pod(name)} --force`;
-  const text = `silent for ${minutes}${where}. If it is lost for good, replace it: ${commands}`;
+  const text = `unresponsive for ${minutes}${where}. If it is permanently lost, run: ${commands}`;
   // A command that is truncated in the status would delete too little.
   return text.length <= PHASE_MAX
     ? text
-    : `silent for ${minutes}${where}. If it is lost for good, delete all its volumes, then pod ${names.pod(name)}`;
+    : `unresponsive for ${minutes}${where}. If it is permanently lost, delete all its volumes, then pod ${names.pod(name)}`;
 }

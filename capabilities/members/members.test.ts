@@ -25,10 +25,11 @@ describe("scale out", () => {
       since: "2026-11-21T12:00:00Z",
       waitsFor: "shop-3 to hold all that was committed",
     };
-    w.serve(VOTERS, { waitsFor: "shop-3, shop-4 must follow first" });
+    // Agents up to 0.3.0 send a complete clause.
+    w.serve(VOTERS, { safetyLevel: undefined, waitsFor: "shop-3, shop-4 must follow first" });
     await w.run();
     expect(w.condition("Reconciling").message).toBe(
-      "shop-3 joins: shop-3, shop-4 must follow first; shop-4 joins: shop-3, shop-4 must follow first.",
+      "Adding shop-3: shop-3, shop-4 must follow first. Adding shop-4: shop-3, shop-4 must follow first.",
     );
     w.serve(VOTERS, { membership });
     await w.run();
@@ -37,7 +38,7 @@ describe("scale out", () => {
       status: "True",
       reason: "Scaling",
       message:
-        "shop-3 joins: waits for shop-3 to hold all that was committed; shop-4 joins: its turn, after shop-3.",
+        "Adding shop-3: waiting for shop-3 to hold all that was committed. Adding shop-4: waiting for the membership change of shop-3 to complete.",
     });
     w.serve([...VOTERS, "shop-3", "shop-4"]);
     await w.run();
@@ -75,15 +76,21 @@ describe("scale in", () => {
     w.change({ instances: 2 });
     w.serve(VOTERS, { generation: 1 });
     await w.run();
-    expect(w.condition("Reconciling").message).toBe("shop-2 leaves: waits for shop-0 to hear of it.");
+    expect(w.condition("Reconciling").message).toBe(
+      "Removing shop-2: waiting for shop-0 to receive the new member list.",
+    );
     w.serve(VOTERS);
     await w.run();
-    expect(w.condition("Reconciling").message).toBe("shop-2 leaves: waits for shop-0 to let it go.");
-    expect(w.cluster().status?.members?.[2]?.phase).toBe("leaves: waits for shop-0 to let it go");
-    w.serve(VOTERS, { waitsFor: "the rest without shop-2 could not elect or commit now" });
+    expect(w.condition("Reconciling").message).toBe(
+      "Removing shop-2: waiting for shop-0 to remove shop-2 from the voters.",
+    );
+    expect(w.cluster().status?.members?.[2]?.phase).toBe(
+      "being removed: waiting for shop-0 to remove shop-2 from the voters",
+    );
+    w.serve(VOTERS, { waitsFor: "enough healthy voters" });
     await w.run();
     expect(w.condition("Reconciling").message).toBe(
-      "shop-2 leaves: waits for shop-0 to let it go: the rest without shop-2 could not elect or commit now.",
+      "Removing shop-2: waiting for shop-0 to remove shop-2 from the voters (waiting for enough healthy voters).",
     );
     w.serve(["shop-0", "shop-1"]);
     w.agents.members.set(
@@ -93,13 +100,13 @@ describe("scale in", () => {
     await w.run();
     expect(w.sets()).toEqual(VOTERS); // shop-2 still considers itself a voter.
     expect(w.condition("Reconciling").message).toBe(
-      "shop-2 leaves: waits for shop-2 to hear that it has no vote.",
+      "Removing shop-2: waiting for shop-2 to learn that it is no longer a voter.",
     );
     w.agents.members.delete("shop-2");
     await w.run();
     expect(w.sets()).toEqual(["shop-0", "shop-1"]);
     expect(w.events("MemberRemoved")).toEqual([
-      "shop-2 is removed: nobody counts on it any more. Its volume data-shop-2-0 stays.",
+      "Removed shop-2 from the cluster. Its volume data-shop-2-0 is retained.",
     ]);
     expect(w.deleted("PersistentVolumeClaim")).toEqual([]);
     await w.run();
@@ -124,7 +131,7 @@ describe("scale in", () => {
     await w.run();
     expect(w.sets()).toEqual(VOTERS);
     expect(w.cluster().status?.members?.at(-1)?.phase).toBe(
-      "leaves: waits for a primary: only the voters can let it go",
+      "being removed: waiting for a primary, which is needed to change the membership",
     );
   });
 
@@ -217,7 +224,7 @@ describe("recovery from quorum loss", () => {
       "porpoise.dev/cluster-id": NEW,
       "porpoise.dev/former-cluster-ids": old,
     });
-    expect(w.events("Recovered")[0]).toContain(`cluster ${old} is ${NEW} now`);
+    expect(w.events("Recovered")[0]).toContain(`the cluster ID changed from ${old} to ${NEW}`);
     await w.run();
     const told = [...w.agents.intents.values()].map((intents) => intents.at(-1));
     expect(told).toEqual(
@@ -268,14 +275,16 @@ test("reports how long a member has been unresponsive, and how to replace it", a
   w.nowMs += 600_000;
   await w.run();
   expect(shop2()?.phase).toBe(
-    "silent for 10m. If it is lost for good, replace it: kubectl delete pvc data-shop-2-0 --wait=false; kubectl delete pod shop-2-0 --force",
+    "unresponsive for 10m. If it is permanently lost, run: kubectl delete pvc data-shop-2-0 --wait=false; kubectl delete pod shop-2-0 --force",
   );
   expect(w.condition("Replicating").message).toContain("kubectl delete pvc data-shop-2-0");
   // Without a primary, the unresponsive member may hold the only copy of some commits.
   w.agents.members.delete("shop-1");
   w.agents.members.delete("shop-0");
   await w.run();
-  expect(shop2()?.phase).toMatch(/^silent for 10m\. Bring it back and delete no volume/);
+  expect(shop2()?.phase).toMatch(
+    /^unresponsive for 10m\. Bring it back online, and do not delete its volume/,
+  );
   expect(JSON.stringify(w.cluster().status)).not.toContain("kubectl delete pvc");
   w.serve(VOTERS);
   await w.run();

@@ -29,12 +29,12 @@ export const membersReconciler: Reconciler = {
 function quorumEvents({ before, after }: Change): ClusterEvent[] {
   const [was, is] = [before?.phase, after.phase];
   if (is === "NoQuorum" && was !== "NoQuorum") {
-    const message = conditionIn(after, "Available")?.message ?? "Too few voters answer.";
+    const message = conditionIn(after, "Available")?.message ?? "Too few voters are available for a quorum.";
     return [{ reason: "QuorumLost", message }];
   }
   const isBack = was === "NoQuorum" && (is === "Ready" || is === "Degraded");
   if (!isBack) return [];
-  const message = `${after.primary ?? ""} takes writes again in term ${after.term ?? 0}.`;
+  const message = `Quorum restored: ${after.primary ?? ""} is accepting writes in term ${after.term ?? 0}.`;
   return [{ reason: "QuorumRegained", message }];
 }
 
@@ -45,7 +45,7 @@ function endEvents({ before, after }: Change): ClusterEvent[] {
     // Without a previous status for the member, the exit may be an old one.
     if (former === undefined || lastEnd === undefined || former.lastEnd?.at === lastEnd.at) return [];
     const { how = "", errors = [] } = lastEnd;
-    const said = errors.length === 0 ? "It logged no error." : `Its last errors: ${errors.join(" | ")}`;
-    return [{ reason: "MysqldEnded", message: `mysqld of ${name} ${how}. ${said}`.slice(0, MESSAGE_MAX) }];
+    const said = errors.length === 0 ? "It logged no errors." : `Last errors: ${errors.join(" | ")}`;
+    return [{ reason: "MysqldEnded", message: `mysqld on ${name} ${how}. ${said}`.slice(0, MESSAGE_MAX) }];
   });
 }

@@ -22,7 +22,7 @@ export function sharedPlace({ members, cluster }: Facts): Finding | undefined {
   const onNode = together(({ pod }) => pod?.node);
   const inZone = cluster.spec.pod.topologyKey === ZONE ? together(({ pod }) => pod?.zone) : undefined;
   const say = (place: string, there: readonly ObservedInstance[]): string =>
-    `${namesOf(there)} share ${place}: its loss stops writes.`;
+    `${namesOf(there)} share ${place}. If it fails, the cluster loses quorum and writes stop.`;
   if (onNode) return bad("FaultTolerant", "SharedNode", say(`node ${onNode[0]}`, onNode[1]));
   return inZone && bad("FaultTolerant", "SharedZone", say(`zone ${inZone[0]}`, inZone[1]));
 }

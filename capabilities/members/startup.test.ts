@@ -19,7 +19,12 @@ function findings(statuses, spec = ENCRYPTED, conditions = []) {
 
 test.each([
   ["True", "no instance has plain tablespaces", [COMPLETE, COMPLETE], /every instance/],
-  ["False", "one instance has", [undefined, PARTIAL], /shop-1 stores shop\/a and 39 more .*table is full/],
+  [
+    "False",
+    "one instance has plain tablespaces",
+    [undefined, PARTIAL],
+    /shop-1 stores shop\/a and 39 more .*table is full/,
+  ],
   ["Unknown", "an agent is of an earlier release", [COMPLETE, { keyring: {} }], /shop-1 .*update.agent: now/],
   ["Unknown", "an instance does not answer", [undefined, COMPLETE], /of shop-0 have not/],
 ])("Encrypted is %s when %s", (status, _, statuses, message) => {
@@ -42,7 +47,7 @@ test("a cluster without encryption has no Encrypted condition, and stalls on a f
       status: "True",
       reason: "StartupFailed",
       message:
-        "shop-0 stays closed and retries, because its startup failed while setting the time zone: lost.",
+        "shop-0 is not accepting clients and will retry: startup failed while setting the time zone: lost.",
     },
   ]);
 });

@@ -14,7 +14,7 @@ import {
 
 export function startupFindings(facts: Facts): readonly Finding[] {
   const failures = facts.members.answers.flatMap(({ name, startupFailure }) =>
-    startupFailure === undefined ? [] : `${name} stays closed and retries, because its ${startupFailure}.`,
+    startupFailure === undefined ? [] : `${name} is not accepting clients and will retry: ${startupFailure}.`,
   );
   return [
     ...(failures.length > 0 ? [stuck("StartupFailed", failures.join(" "))] : []),

@@ -34,7 +34,7 @@ export function status(facts: Facts): Partial<Status> {
 }
 
 function commitsOf({ lossy, group }: MemberStatus): string | undefined {
-  if (group === undefined) return lossy ? "lossy: they wait for no replica" : undefined;
+  if (group === undefined) return lossy ? "lossy: asynchronous replication" : undefined;
   const { length } = group.writers;
   return `certified by the group${length > 1 ? `, ${length} writers` : ""}`;
 }
@@ -48,7 +48,7 @@ function memberOf(instance: ObservedInstance, facts: Facts): Member {
   const { name, pod, member, wanted } = instance;
   const since = silentSince(instance, facts);
   const leaves = facts.observed.retirement?.waiting.find((one) => one.name === name);
-  const text = leaves ? `leaves: waits for ${leaves.waitsFor}` : doing(instance);
+  const text = leaves ? `being removed: waiting for ${leaves.waitsFor}` : doing(instance);
   const phase = (lostAdvice(instance, facts) ?? text).slice(0, 256);
   const base = {
     name,

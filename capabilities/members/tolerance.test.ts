@@ -25,9 +25,15 @@ interface Row {
 const duo: MySQLClusterSpec = { instances: 2, witness: {} };
 
 const rows: Row[] = [
-  { name: "two and a witness", spec: duo, tolerant: "True/AsExpected", phase: "Ready", quorum: "3/3" },
   {
-    name: "two and a witness, the witness away",
+    name: "two instances and a witness",
+    spec: duo,
+    tolerant: "True/AsExpected",
+    phase: "Ready",
+    quorum: "3/3",
+  },
+  {
+    name: "two instances and an unavailable witness",
     spec: duo,
     silent: ["shop-witness"],
     tolerant: "False/NoSpareVoter",
@@ -35,7 +41,7 @@ const rows: Row[] = [
     quorum: "2/3",
   },
   {
-    name: "two and a witness, a copy away and voted out: a loss, no change of members",
+    name: "a witness and a failed instance that was voted out",
     spec: duo,
     silent: ["shop-1"],
     voters: ["shop-0", "shop-witness"],
@@ -44,15 +50,26 @@ const rows: Row[] = [
     quorum: "2/2",
   },
   {
-    name: "the lost copy is back and about to be taken in",
+    name: "a recovered instance that is about to rejoin",
     spec: duo,
     voters: ["shop-0", "shop-witness"],
     tolerant: "False/NoSpareVoter",
     phase: "Updating",
   },
-  { name: "two without a witness", spec: { instances: 2 }, tolerant: "False/TwoVoters", phase: "Ready" },
-  { name: "one", spec: { instances: 1 }, tolerant: "False/SingleInstance", phase: "Ready" },
-  { name: "each on a node", spec: {}, nodes: ["a", "b", "c"], tolerant: "True/AsExpected", phase: "Ready" },
+  {
+    name: "two instances without a witness",
+    spec: { instances: 2 },
+    tolerant: "False/TwoVoters",
+    phase: "Ready",
+  },
+  { name: "a single instance", spec: { instances: 1 }, tolerant: "False/SingleInstance", phase: "Ready" },
+  {
+    name: "voters on separate nodes",
+    spec: {},
+    nodes: ["a", "b", "c"],
+    tolerant: "True/AsExpected",
+    phase: "Ready",
+  },
   {
     name: "two of three on one node",
     spec: {},
@@ -61,7 +78,7 @@ const rows: Row[] = [
     phase: "Ready",
   },
   {
-    name: "both copies on one node, the witness on another",
+    name: "both instances on one node and the witness on another",
     spec: duo,
     nodes: ["a", "a", "b"],
     tolerant: "False/SharedNode",
@@ -75,14 +92,14 @@ const rows: Row[] = [
     phase: "Ready",
   },
   {
-    name: "a voter beside a read replica",
+    name: "a voter that shares a node with a read replica",
     spec: { readReplicas: [{ name: "reports" }] },
     nodes: ["a", "b", "c", "c"],
     tolerant: "True/AsExpected",
     phase: "Ready",
   },
   {
-    name: "one zone, where nobody asked for more",
+    name: "one zone without zone spreading",
     spec: {},
     nodes: ["a", "b", "c"],
     zones: ["z", "z", "z"],
@@ -90,7 +107,7 @@ const rows: Row[] = [
     phase: "Ready",
   },
   {
-    name: "two of three in one zone, though they are to be apart",
+    name: "two of three in one zone despite zone spreading",
     spec: { pod: { topologyKey: "topology.kubernetes.io/zone" } },
     nodes: ["a", "b", "c"],
     zones: ["y", "z", "z"],
@@ -98,7 +115,7 @@ const rows: Row[] = [
     phase: "Ready",
   },
   {
-    name: "a read replica away is no voter's loss",
+    name: "an unavailable read replica",
     spec: { readReplicas: [{ name: "reports" }] },
     silent: ["shop-reports-0"],
     tolerant: "True/AsExpected",
@@ -106,7 +123,7 @@ const rows: Row[] = [
     quorum: "3/3",
   },
   {
-    name: "on its way from three to five",
+    name: "a scale-out from three to five",
     spec: { instances: 5 },
     voters: ["shop-0", "shop-1", "shop-2"],
     tolerant: "True/AsExpected",
@@ -127,7 +144,7 @@ test("reports quorum loss when two of three volumes are emptied, although their 
   expect(status).toMatchObject({ phase: "NoQuorum", quorum: { voters: 3, needed: 2, alive: 1 } });
   const available = status.conditions?.find(({ type }) => type === "Available");
   expect(available?.message).toBe(
-    "1 of 3 voters answer, 2 are needed; missing: shop-1, shop-2, whose volumes are empty.",
+    "No quorum: 1 of 3 voters is available, but 2 are required. Missing: shop-1, shop-2 (data volume is empty).",
   );
 });
 
@@ -148,7 +165,7 @@ test("reports DataLost and advises restoring a backup when all volumes are empti
     ...{ FaultTolerant: "False/NoSpareVoter", Stalled: "True/DataLost" },
   });
   const stalled = status.conditions?.find(({ type }) => type === "Stalled");
-  expect(stalled?.message).toContain("make it again with spec.bootstrap.restore");
+  expect(stalled?.message).toContain("recreate it with spec.bootstrap.restore");
 });
 
 test("reports a primary with blocked writes as available, and names the blocker", () => {
@@ -162,7 +179,7 @@ test("reports a primary with blocked writes as available, and names the blocker"
   const status = statusOf(sample({ instances: 1 }), { ...input, observed: { instances, options: {} } });
   expect(status.conditions?.find(({ type }) => type === "Available")).toMatchObject({
     status: "True",
-    message: `shop-0 takes writes in term 1. Since ${writesBlocked.since} writes wait for ${writesBlocked.by}.`,
+    message: `shop-0 is accepting writes in term 1. Since ${writesBlocked.since}, writes have been waiting for ${writesBlocked.by}.`,
   });
 });
 

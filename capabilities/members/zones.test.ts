@@ -39,11 +39,21 @@ test.each<[SecondZone["is"], string[], available: string, message: RegExp | unde
     "waits",
     ["shop-2"],
     "False",
-    /^Writes wait until shop-2 follows: .* outside zone a\. With preferred they/,
+    /^Writes are blocked until replication resumes on shop-2, .* outside zone a\. Set it to preferred/,
   ],
-  ["suspended", ["shop-2"], "True", /^shop-2 is away, so commits are held in zone a alone/],
-  ["begins", ["shop-1"], "True", /^Commits may be held in one zone only until shop-1 follows anew/],
-  ["impossible", [], "True", /^failover\.zones asks for commits in two zones, and no voting instance/],
+  [
+    "suspended",
+    ["shop-2"],
+    "True",
+    /^Replication to shop-2 is interrupted, so new commits are stored only in zone a/,
+  ],
+  [
+    "begins",
+    ["shop-1"],
+    "True",
+    /^Commits may be stored in only one zone until replication is reconfigured on shop-1/,
+  ],
+  ["impossible", [], "True", /^spec\.failover\.zones requests commits in two zones, but no voting instance/],
 ])("reports the conditions for second-zone state %s", async (is, members, available, message) => {
   const played = await inZones();
   const leader = played.agents.members.get("shop-0")!;

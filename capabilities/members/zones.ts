@@ -6,14 +6,14 @@ const REMEDY: Readonly<Record<SecondZone["is"], (members: string, own: string) =
   kept: () => "",
   begins: (members) =>
     members === ""
-      ? "Commits will be held in two zones in a moment."
-      : `Commits may be held in one zone only until ${members} follows anew. An agent of an older release does not know failover.zones: set spec.update.agent: now.`,
+      ? "Commits will be replicated to a second zone shortly."
+      : `Commits may be stored in only one zone until replication is reconfigured on ${members}. Agents from older releases do not support spec.failover.zones: set spec.update.agent: now to update them.`,
   waits: (members, own) =>
-    `Writes wait until ${members} follows: failover.zones is required, and no other instance is outside ${own}. With preferred they go on.`,
+    `Writes are blocked until replication resumes on ${members}, because spec.failover.zones is required and no other instance is outside ${own}. Set it to preferred to allow writes.`,
   suspended: (members, own) =>
-    `${members} is away, so commits are held in ${own} alone: its loss would lose them.`,
+    `Replication to ${members} is interrupted, so new commits are stored only in ${own} and would be lost with it.`,
   impossible: () =>
-    "failover.zones asks for commits in two zones, and no voting instance with data is known to be in another than the primary. Place one elsewhere; Kubernetes writes zones on pods from 1.35 on.",
+    "spec.failover.zones requests commits in two zones, but no voting instance is known to be outside the primary's zone. Schedule one in another zone. Pods have zone labels from Kubernetes 1.35.",
 };
 
 /** A state from a later release cannot be explained, and is ignored. */

@@ -34,9 +34,9 @@ export interface Found {
 function obstacle({ metadata, spec }: ReadPool, { cluster, there, pools }: Found): string | undefined {
   const first = inCharge(pools, spec.pool)?.metadata.name;
   if (first !== undefined && first !== metadata.name)
-    return `MySQLReadPool ${first} sets the size of ${spec.pool}: delete one of the two.`;
+    return `MySQLReadPool ${first} already sets the size of pool ${spec.pool}. Delete one of the two.`;
   if (there[spec.pool] !== undefined) return undefined;
-  return `${cluster} has no pool ${spec.pool}: add it to spec.readReplicas.`;
+  return `MySQLCluster ${cluster} has no pool named ${spec.pool}. Add it to spec.readReplicas.`;
 }
 
 export function statusOf(pool: ReadPool, found: Found): MySQLReadPoolStatus {
@@ -50,7 +50,7 @@ export function statusOf(pool: ReadPool, found: Found): MySQLReadPoolStatus {
   const condition = {
     ...({ type: "Ready", status: isReady ? "True" : "False", observedGeneration } as const),
     reason: isReady ? GOOD : "ClusterUnavailable",
-    message: why ?? `${ready} of ${instances} instances serve.`,
+    message: why ?? `Ready instances: ${ready} of ${instances}.`,
   } as const;
   const before = (status?.conditions ?? []) as readonly Condition[];
   return {
