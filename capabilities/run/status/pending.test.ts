@@ -45,9 +45,11 @@ test.each<[string, Partial<Observed>, string[] | undefined]>([
   ],
   ["the cluster stops", { stop: { waitsFor: "shop-1 to end" } }, ["stop: waits for shop-1 to end"]],
   ["it is stopped", { stop: {} }, undefined],
-])("%s", (_, observed, lines) => expect(pendingOf({ observed, members })).toEqual(lines));
+])("builds status.pending when %s", (_, observed, lines) =>
+  expect(pendingOf({ observed, members })).toEqual(lines),
+);
 
-test("no more than the schema takes", () => {
+test("truncates status.pending to the schema's limits", () => {
   const many = Array.from({ length: 70 }, (_, i) => ({ name: `shop-${i}`, why: "x".repeat(600) }));
   const lines = pendingOf({ observed: { rollout: { outdated: many, byHand: false } }, members }) ?? [];
   expect([lines.length, Math.max(...lines.map((line) => line.length))]).toEqual([64, 512]);

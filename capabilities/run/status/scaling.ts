@@ -1,21 +1,21 @@
-/** Whether members come or go, and what that waits for. Pure. */
+/** Describes the members that are being added or removed. */
 import type { Members } from "../../cluster/members/members";
 import type { ObservedInstance } from "../../cluster/instance";
 import type { Observed } from "../observed";
 
-/** As a run and its status know them. */
+/** Available both during a reconcile and while building the status. */
 interface Seen {
   readonly members: Members;
   readonly observed: Partial<Observed>;
 }
 
-/** What the change of members waits for, as the end of a sentence; undefined = none is under way. */
+/** Returns sentences without the final full stop, or undefined if the membership is not changing. */
 export function scaling(seen: Seen): string | undefined {
   const all = moves(seen);
   return all.length === 0 ? undefined : all.join("; ").slice(0, 500);
 }
 
-/** Who comes and who goes, each with what it waits for. */
+/** Returns one line per member, with what it is waiting for. */
 export function moves({ members, observed: { retirement } }: Seen): readonly string[] {
   const { leader, change } = members;
   const leaving =
@@ -32,15 +32,15 @@ export function moves({ members, observed: { retirement } }: Seen): readonly str
 }
 
 /**
- * A voter that has no vote yet. With a witness a silent one may have been voted out so that writes go on:
- * that is a loss, not a growth.
+ * Checks for a desired voter that has no vote yet. With a witness, an unresponsive instance may have been
+ * voted out so that writes can continue. That is a failure, not a scale-out.
  */
 function isComing({ name, kind, member }: ObservedInstance, members: Members): boolean {
   if (kind === "learner" || members.hasVote(name)) return false;
   return member !== undefined || !members.all.some((one) => one.kind === "witness");
 }
 
-/** Pods are restarted one after the other, by the controller. */
+/** False if the restarts are waiting for the user or for a maintenance window. */
 export function isRolling({ rollout }: Partial<Observed>): boolean {
   if (rollout === undefined || rollout.outdated.length === 0) return false;
   return !rollout.byHand && rollout.byPerson !== true && rollout.isWindow !== true;

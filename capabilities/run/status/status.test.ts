@@ -12,7 +12,7 @@ const running = { uid: "u", ip: "10.0.0.1", phase: "Running", terminating: false
 
 type Sketch = Partial<MemberStatus> | "silent" | "no pod" | "pending" | { trouble: string };
 
-/** Instances by ordinal, each sketched. */
+/** Builds one instance per argument, in ordinal order. */
 function instances(...sketches: Sketch[]): ObservedInstance[] {
   return sketches.map((sketch, ordinal) => {
     const base = { name: `shop-${ordinal}`, wanted: true, kind: "voter" as const, group: "" };
@@ -35,7 +35,7 @@ interface Row {
   readonly observed: ObservedInstance[];
   readonly isNew?: boolean;
   readonly phase: string;
-  /** Condition → status/reason of those that matter here. */
+  /** The expected "status/reason" of the relevant conditions. */
   readonly conditions: Record<string, string>;
 }
 
@@ -149,13 +149,13 @@ function status(observed: ObservedInstance[], isNew = false) {
   });
 }
 
-test.each(rows)("$name", ({ observed, isNew, phase, conditions }) => {
+test.each(rows)("reports phase $phase when $name", ({ observed, isNew, phase, conditions }) => {
   const { phase: actual, conditions: list = [] } = status(observed, isNew);
   const found = Object.fromEntries(list.map((one) => [one.type, `${one.status}/${one.reason}`]));
   expect({ phase: actual, ...found }).toMatchObject({ phase, ...conditions });
 });
 
-test("a new cluster is Ready once its application can log in; a later primary that makes accounts anew changes nothing", () => {
+test("waits for accounts before reporting Ready only in a new cluster", () => {
   const making = instances({ ...primary, accountsDue: true }, replica, replica);
   const told = (phase: "Creating" | "Ready"): string[] => {
     const cluster = sample();
@@ -169,7 +169,7 @@ test("a new cluster is Ready once its application can log in; a later primary th
   expect(told("Ready")).toEqual(["Ready", "True/AsExpected"]);
 });
 
-test("of two that say they are primary, the higher term is believed", () => {
+test("chooses the higher term when two members report being the primary", () => {
   const { primary: name, term } = status(
     instances({ ...primary, term: 4 }, { ...primary, term: 5 }, replica),
   );
@@ -179,7 +179,7 @@ test("of two that say they are primary, the higher term is believed", () => {
 const available = (observed: ObservedInstance[], isNew = false): string | undefined =>
   status(observed, isNew).conditions?.find(({ type }) => type === "Available")?.message;
 
-test("why nobody can lead is told in MySQL's words, once for all who say it, with what to do", () => {
+test("reports a shared MySQL startup error once, with a remedy", () => {
   const lost = { ready: false, cause: "mysqld ended while starting: unknown variable 'x=1'" };
   const says =
     "shop-0, shop-1: mysqld ended while starting: unknown variable 'x=1'. Where that names an option, set another value in spec.config; else see: kubectl logs shop-0-0.";
@@ -187,7 +187,7 @@ test("why nobody can lead is told in MySQL's words, once for all who say it, wit
   expect(available(instances(lost, lost), true)).toBe(`The cluster is being made: ${says}`);
 });
 
-test("a primary without a connection to spare is available, and says so", () => {
+test("reports connection exhaustion on the primary in the Available condition", () => {
   const crowd = "connections are used up (all 40 of app): new ones are refused";
   expect(available(instances({ ...primary, crowd }, replica))).toMatch(
     /^shop-0 takes writes in term 1; its connections are used up .* CALL porpoise\.kill_connection\(id\)\.$/,
@@ -213,7 +213,7 @@ test("a condition keeps the time of its last change", () => {
 test.each([
   { name: "ends soon", end: "2026-11-25T00:00:00Z", expected: "False/Expiring" },
   { name: "has ended", end: "2026-11-20T00:00:00Z", expected: "False/Expired" },
-])("a certificate that $name", ({ end, expected }) => {
+])("TLSValid is $expected for a certificate that $name", ({ end, expected }) => {
   const observed = { instances: instances(primary), tls: { notAfter: new Date(end), renewed: [] } };
   const { conditions } = statusOf(sample({ instances: 1 }), {
     clusterId: "c",
@@ -240,12 +240,12 @@ test.each([
   },
   { name: "a list, whole", before: { a: [1, 2] }, after: { a: [1] }, patch: { a: [1] } },
   { name: "from nothing", before: undefined, after: { a: 1 }, patch: { a: 1 } },
-])("the merge patch of $name", ({ before, after, patch }) => {
+])("builds a merge patch: $name", ({ before, after, patch }) => {
   expect(mergePatch(before, after)).toEqual(patch);
 });
 
 const GIB = 2 ** 30;
-/** Percent in use, the condition's reason before, what it is then, and the event. */
+/** Each case gives the percentage used, the previous reason, and the expected condition and event. */
 test.each([
   { used: 79, before: "AsExpected", is: "True/AsExpected", event: undefined },
   { used: 80, before: "AsExpected", is: "False/Filling", event: "DiskFilling" },
@@ -254,7 +254,7 @@ test.each([
   { used: 98, before: "Filling", is: "False/Full", event: "DiskFilling" },
   { used: 96, before: "Full", is: "False/Full", event: undefined },
   { used: 90, before: "Full", is: "False/Filling", event: undefined },
-])("a volume that is $used % full after $before: $is", ({ used, before, is, event }) => {
+])("StorageHealthy changes from $before to $is at $used percent usage", ({ used, before, is, event }) => {
   const disk = { freeBytes: ((100 - used) / 100 - 0.000_1) * GIB, totalBytes: GIB };
   const told = {
     type: "StorageHealthy",

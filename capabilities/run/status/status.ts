@@ -1,6 +1,4 @@
-/**
- * The status of a MySQLCluster from what was observed: each feature's part, and what they amount to. Pure.
- */
+/** Builds a MySQLCluster's status from the reconcilers' observations. */
 import { LABEL } from "../../../api/kinds/labels";
 import { VOTERS } from "../../../api/kinds/members";
 import { imageOf } from "../../../api/mysql/images";
@@ -21,12 +19,12 @@ import { hasNoAccounts } from "./progress";
 import { isStarting } from "./stopped";
 
 export interface StatusInput extends Omit<Facts, "cluster" | "members"> {
-  /** What the API server would not do in this run. */
+  /** A request that the API server rejected in this reconcile. */
   readonly refusal?: Refusal;
 }
 
 /**
- * The whole status. What nobody knows now (a version, the last failover) stays as the previous status has it.
+ * Values that are currently unknown, such as the version or the last failover, keep their previous values.
  */
 export function statusOf(reconcilers: readonly Reconciler[], cluster: Cluster, given: StatusInput): Status {
   const { observed, clusterId, formerClusterIds, settings } = given;
@@ -47,14 +45,14 @@ export function statusOf(reconcilers: readonly Reconciler[], cluster: Cluster, g
   };
 }
 
-/** Two features may tell of one block: of `backup` the backups and the archive. */
+/** `backup` is merged field by field, because both the backup and archive reconcilers contribute to it. */
 function together(parts: readonly (Partial<Status> | undefined)[]): Partial<Status> {
   const { backup: _each, ...all } = Object.assign({}, ...parts) as Partial<Status>;
   const backup = Object.assign({}, ...parts.map((part) => part?.backup)) as NonNullable<Status["backup"]>;
   return { ...all, ...(Object.keys(backup).length > 0 && { backup }) };
 }
 
-/** Foreign objects and what the API server refuses are in the way, where nothing worse is. */
+/** Reports name conflicts and API server rejections as the blocker, unless there already is one. */
 function withObstacles(given: StatusInput, c: string): StatusInput {
   const taken = foreignObjectsText(given.observed.foreign, c);
   const foreign: readonly Blocker[] = taken === undefined ? [] : [{ reason: "NameTaken", message: taken }];
@@ -65,13 +63,14 @@ function withObstacles(given: StatusInput, c: string): StatusInput {
   return { blocker: { reason: first.reason, message }, ...given };
 }
 
-/** Whether the cluster cannot be made for that; else it is only without what is in the way. */
+/**
+ * Checks whether the blocker prevents the voters from being created, instead of affecting only other objects.
+ */
 function isHeldUp({ observed, refusal }: StatusInput): boolean {
   const voters = (observed.instances ?? []).filter(({ wanted, kind }) => wanted && kind !== "learner");
   return arePodsBlocked(observed.foreign, VOTERS) || (refusal !== undefined && voters.some(isBlocked));
 }
 
-/** In one word what the cluster is doing. */
 export function phaseOf(
   cluster: Cluster,
   members: Members,
@@ -95,7 +94,6 @@ function led(members: Members, observed: StatusInput["observed"]): Phase {
   return refusesWrites === true || follows ? "ReadOnly" : "Ready";
 }
 
-/** Its first data are made. */
 function beginning({ failure, isCreation = false }: Observed["restoring"]): Phase {
   if (failure !== undefined) return "Failed";
   return isCreation ? "Creating" : "Restoring";
@@ -105,12 +103,12 @@ const isDown = ({ stop }: Partial<Observed>): boolean => stop !== undefined && s
 
 function leaderless(cluster: Cluster, members: Members): Phase {
   if (isStarting(cluster, members)) return "Updating";
-  // Made anew over retained volumes: what never served cannot have failed.
+  // A cluster that was recreated over retained volumes has not served yet, so it cannot have failed.
   if (cluster.status?.phase === "Creating") return "Creating";
   return members.quorum.alive >= members.quorum.needed ? "FailingOver" : "NoQuorum";
 }
 
-/** How soon the cluster is to be looked at again, ms; undefined = a watch, or the sweep, is soon enough. */
+/** Returns undefined if the watches and the periodic resync are sufficient. */
 export function comeAgainMs(
   reconcilers: readonly Reconciler[],
   after: Status,
@@ -122,11 +120,11 @@ export function comeAgainMs(
 }
 
 function paceOf({ phase }: Status, { instances = [], restoring }: Partial<Observed>): number | undefined {
-  // A person has to act; a pod that comes all the same is heard of.
+  // An administrator must act. If a pod is created anyway, the watch reports it.
   if (phase === "Failed" || (phase === "Creating" && instances.some(({ refused }) => refused)))
     return HELD_MS;
-  if (phase === "Deleting") return HELD_MS; // Serves until its last backup is done.
-  if (restoring) return HELD_MS; // Its pod says at once that it has ended.
+  if (phase === "Deleting") return HELD_MS; // The cluster serves until its final backup completes.
+  if (restoring) return HELD_MS; // The watch reports when the restore pod finishes.
   if (phase === "Ready" || phase === "ReadOnly" || phase === "Stopped") return undefined;
   return phase === "Degraded" ? DEGRADED_MS : BUSY_MS;
 }

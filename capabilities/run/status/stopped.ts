@@ -1,11 +1,11 @@
-/** A cluster that is to have no pods, and one that comes back from there. Pure. */
+/** The status of a cluster that is stopping, stopped or starting again. */
 import { GOOD } from "../../../api/kinds/conditions";
 import { isStopped, type Cluster } from "../../cluster/cluster";
 import type { Members } from "../../cluster/members/members";
 import { conditionIn, type Facts, type Finding } from "./facts";
 import { progress } from "./progress";
 
-/** Condition Reconciling of a cluster that is to be stopped; undefined = it is not. */
+/** Returns the Reconciling condition, or undefined unless `spec.stopped` is set. */
 export function stopping({ cluster, observed }: Facts): Finding | undefined {
   if (!isStopped(cluster)) return undefined;
   const waitsFor = observed.stop?.waitsFor;
@@ -15,14 +15,10 @@ export function stopping({ cluster, observed }: Facts): Finding | undefined {
   return { type: "Reconciling", status: "True", reason: "Updating", message };
 }
 
-/**
- * Whether it was stopped and nobody leads yet. The condition of the last run says so: its word is kept until
- * then.
- */
+/** The Available condition keeps the reason Stopped until a restarted cluster has a primary. */
 export function isStarting(cluster: Cluster, members: Members): boolean {
   const before = conditionIn(cluster.status, "Available");
   return !isStopped(cluster) && members.leader === undefined && before?.reason === "Stopped";
 }
 
-/** Where each instance of a starting cluster is. */
 export const starting = ({ all }: Members): string => `Starts: ${progress(all)}.`;

@@ -1,6 +1,6 @@
 /**
- * What the cluster has waited for longer than a minute, and who can end that: told by condition Stalled,
- * where people look for what is in the way. Seconds of it are an election, a start or a step. Pure.
+ * Describes waits of more than a minute for the Stalled condition, where users look for blockers. Shorter
+ * waits are normal during elections, starts and rollouts.
  */
 import { isBad, type ConditionType } from "../../../api/kinds/conditions";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
@@ -10,8 +10,8 @@ import { conditionIn, type Facts, type Finding } from "./facts";
 const LONG_MS = 60_000;
 
 /**
- * Their bad states are waits. Those of the others are risks, or about backups, and may be as somebody wants
- * them.
+ * When unhealthy, these conditions mean that the cluster is waiting. The others describe risks or backups,
+ * and their state may be intentional.
  */
 const WAITS: readonly ConditionType[] = [
   "Available",
@@ -21,7 +21,6 @@ const WAITS: readonly ConditionType[] = [
   "Reconciling",
 ];
 
-/** undefined = nothing takes long. */
 export function longWaits(found: readonly Finding[], facts: Facts): string | undefined {
   const texts = WAITS.flatMap((type) => lasting(type, found, facts));
   const all = [...ofMembers(facts).filter((text) => !texts.some((one) => one.includes(text))), ...texts];
@@ -32,15 +31,15 @@ function lasting(type: ConditionType, found: readonly Finding[], { cluster, now 
   const finding = found.find((one) => one.type === type && isBad(one));
   const before = conditionIn(cluster.status, type);
   if (finding === undefined || before?.status !== finding.status) return [];
-  // Somebody wants it so.
+  // The cluster was stopped on purpose.
   if (type === "Available" && isStopped(cluster)) return [];
   const ms = now.getTime() - Date.parse(before.lastTransitionTime);
   return ms < LONG_MS ? [] : [`Since ${before.lastTransitionTime}: ${finding.message}`];
 }
 
 /**
- * What members wait for though every condition is good: a replica may be as late as it is, and a primary is
- * open.
+ * Describes waits that leave every condition healthy: lag within the limit, and blocked writes on an
+ * available primary.
  */
 function ofMembers({ members: { answers, writers }, now }: Facts): string[] {
   const late = answers.filter(({ lagMs = 0, lagsFor }) => lagMs >= LONG_MS && lagsFor !== undefined);
