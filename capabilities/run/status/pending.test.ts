@@ -11,40 +11,44 @@ const outdated = [
 ];
 
 test.each<[string, Partial<Observed>, string[] | undefined]>([
-  ["nothing is to be done", { rollout: { outdated: [], byHand: false } }, undefined],
+  ["nothing is pending", { rollout: { outdated: [], byHand: false } }, undefined],
   [
-    "restarts: the next step holds up all of them",
-    { rollout: { outdated, byHand: false, waitsFor: "shop-2: starts mysqld" } },
+    "one wait blocks all restarts",
+    { rollout: { outdated, byHand: false, waitsFor: "shop-2 to become ready" } },
     [
-      "shop-1 restarts (innodb_page_cleaners): waits for shop-2: starts mysqld",
-      "shop-0 restarts (pod template a -> b): waits for shop-2: starts mysqld",
+      "Restarting shop-1 (innodb_page_cleaners): waiting for shop-2 to become ready",
+      "Restarting shop-0 (pod template a -> b): waiting for shop-2 to become ready",
     ],
   ],
   [
-    "a restart was begun in this run",
+    "a restart has just started",
     { rollout: { outdated: outdated.slice(0, 1), byHand: false } },
-    ["shop-1 restarts (innodb_page_cleaners): waits for its turn"],
+    ["Restarting shop-1 (innodb_page_cleaners): waiting for its turn"],
   ],
   [
-    "an instance leaves",
-    { retirement: { waiting: [{ name: "shop-2", waitsFor: "shop-0 to let it go" }], removed: [] } },
-    ["shop-2 leaves: waits for shop-0 to let it go"],
+    "an instance is being removed",
+    { retirement: { waiting: [{ name: "shop-2", waitsFor: "a primary" }], removed: [] } },
+    ["Removing shop-2: waiting for a primary"],
   ],
   [
-    "a volume grows, another has",
+    "one of two volumes is still expanding",
     {
       volumes: [
         { name: "data-shop-0-0", instance: "shop-0", wantedBytes: 2 ** 31, hasBytes: 2 ** 31 },
         {
           ...{ name: "data-shop-1-0", instance: "shop-1", wantedBytes: 2 ** 31, hasBytes: 2 ** 30 },
-          waitsFor: "its storage to enlarge it",
+          waitsFor: "the storage driver",
         },
       ],
     },
-    ["volume of shop-1 grows to 2Gi: waits for its storage to enlarge it"],
+    ["Expanding the volume of shop-1 to 2Gi: waiting for the storage driver"],
   ],
-  ["the cluster stops", { stop: { waitsFor: "shop-1 to end" } }, ["stop: waits for shop-1 to end"]],
-  ["it is stopped", { stop: {} }, undefined],
+  [
+    "the cluster is stopping",
+    { stop: { waitsFor: "shop-1 to shut down" } },
+    ["Stopping the cluster: waiting for shop-1 to shut down"],
+  ],
+  ["the cluster is stopped", { stop: {} }, undefined],
 ])("builds status.pending when %s", (_, observed, lines) =>
   expect(pendingOf({ observed, members })).toEqual(lines),
 );

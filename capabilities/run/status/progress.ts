@@ -8,5 +8,5 @@ export const hasNoAccounts = ({ status }: Cluster, { writer }: Members): boolean
   status?.phase === "Creating" && writer?.accountsDue === true;
 
 export function progress(instances: readonly ObservedInstance[]): string {
-  return instances.map((instance) => `${instance.name} ${doing(instance)}`).join("; ");
+  return instances.map((instance) => `${instance.name}: ${doing(instance)}`).join("; ");
 }

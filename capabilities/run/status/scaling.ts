@@ -12,22 +12,23 @@ interface Seen {
 /** Returns sentences without the final full stop, or undefined if the membership is not changing. */
 export function scaling(seen: Seen): string | undefined {
   const all = moves(seen);
-  return all.length === 0 ? undefined : all.join("; ").slice(0, 500);
+  return all.length === 0 ? undefined : all.join(". ").slice(0, 500);
 }
 
 /** Returns one line per member, with what it is waiting for. */
 export function moves({ members, observed: { retirement } }: Seen): readonly string[] {
   const { leader, change } = members;
   const leaving =
-    retirement?.waiting.map(({ name, waitsFor }) => `${name} leaves: waits for ${waitsFor}`) ?? [];
-  const removed = retirement?.removed.map(({ name }) => `${name} left`) ?? [];
+    retirement?.waiting.map(({ name, waitsFor }) => `Removing ${name}: waiting for ${waitsFor}`) ?? [];
+  const removed = retirement?.removed.map(({ name }) => `Removed ${name}`) ?? [];
   const coming = members.all.filter((one) => isComing(one, members)).map(comingOf);
   return [...leaving, ...removed, ...coming];
 
   function comingOf({ name, member }: ObservedInstance): string {
-    if (change?.name === name) return `${name} joins: waits for ${change.waitsFor}`;
-    if (!member) return `${name} joins: waits for its pod`;
-    return `${name} joins: ${change ? `its turn, after ${change.name}` : (leader?.waitsFor ?? member.phase)}`;
+    if (change?.name === name) return `Adding ${name}: waiting for ${change.waitsFor}`;
+    if (!member) return `Adding ${name}: waiting for its pod to start`;
+    if (change) return `Adding ${name}: waiting for the membership change of ${change.name} to complete`;
+    return `Adding ${name}: ${describeMembershipWait(leader) ?? member.phase}`;
   }
 }
 

@@ -41,21 +41,21 @@ interface Row {
 
 const rows: Row[] = [
   {
-    name: "nothing yet",
+    name: "no pods exist yet",
     observed: instances("no pod", "no pod", "no pod"),
     isNew: true,
     phase: "Creating",
     conditions: { Ready: "False/NoPrimary", Reconciling: "True/Creating", Stalled: "False/AsExpected" },
   },
   {
-    name: "no node fits",
+    name: "a pod is unschedulable",
     observed: instances({ trouble: "Unschedulable" }, "pending", "pending"),
     isNew: true,
     phase: "Creating",
     conditions: { Ready: "False/Unschedulable", Stalled: "True/Unschedulable" },
   },
   {
-    name: "all serve",
+    name: "all instances are ready",
     observed: instances(primary, replica, replica),
     phase: "Ready",
     conditions: {
@@ -65,37 +65,37 @@ const rows: Row[] = [
     },
   },
   {
-    name: "one replica away: the next loss stops writes",
+    name: "one of three is unavailable",
     observed: instances(primary, replica, "silent"),
     phase: "Degraded",
     conditions: { Ready: "False/Broken", Available: "True/AsExpected", FaultTolerant: "False/NoSpareVoter" },
   },
   {
-    name: "five, one away: still a spare",
+    name: "one of five is unavailable",
     observed: instances(primary, replica, replica, replica, "silent"),
     phase: "Degraded",
     conditions: { Ready: "False/Broken", FaultTolerant: "True/AsExpected" },
   },
   {
-    name: "primary gone, quorum there",
+    name: "the primary is lost but quorum remains",
     observed: instances("silent", replica, replica),
     phase: "FailingOver",
     conditions: { Ready: "False/NoPrimary", Available: "False/NoPrimary" },
   },
   {
-    name: "a primary that is fenced is none",
+    name: "the primary is fenced",
     observed: instances({ ...primary, ready: false }, replica, replica),
     phase: "FailingOver",
     conditions: { Available: "False/NoPrimary" },
   },
   {
-    name: "quorum lost",
+    name: "quorum is lost",
     observed: instances("silent", "no pod", replica),
     phase: "NoQuorum",
     conditions: { Ready: "False/NoQuorum", Available: "False/NoQuorum" },
   },
   {
-    name: "no agent answers though pods run: not known to be down",
+    name: "pods run but no agent responds",
     observed: instances("silent", "silent", "silent"),
     phase: "NoQuorum",
     conditions: { Available: "Unknown/NoPrimary", Stalled: "True/AgentUnreachable" },
@@ -107,7 +107,7 @@ const rows: Row[] = [
     conditions: { Replicating: "False/Lagging", Ready: "False/Lagging" },
   },
   {
-    name: "a running mysqld does not take an option",
+    name: "a running mysqld rejects an option",
     observed: instances(primary, { options: { refused: { event_scheduler: "can't be set" } } }, replica),
     phase: "Ready",
     conditions: { ConfigApplied: "False/Rejected" },
@@ -125,13 +125,13 @@ const rows: Row[] = [
     conditions: { Replicating: "False/Diverged", Ready: "False/Diverged" },
   },
   {
-    name: "one instance is as wanted",
+    name: "the spec requests one instance",
     observed: instances(primary),
     phase: "Ready",
     conditions: { Ready: "True/AsExpected", FaultTolerant: "False/SingleInstance" },
   },
   {
-    name: "two: told, and as wanted",
+    name: "the spec requests two instances",
     observed: instances(primary, replica),
     phase: "Ready",
     conditions: { Ready: "True/AsExpected", FaultTolerant: "False/TwoVoters" },
@@ -182,15 +182,15 @@ const available = (observed: ObservedInstance[], isNew = false): string | undefi
 test("reports a shared MySQL startup error once, with a remedy", () => {
   const lost = { ready: false, cause: "mysqld ended while starting: unknown variable 'x=1'" };
   const says =
-    "shop-0, shop-1: mysqld ended while starting: unknown variable 'x=1'. Where that names an option, set another value in spec.config; else see: kubectl logs shop-0-0.";
-  expect(available(instances(lost, lost))).toBe(`No primary yet; highest term 1. ${says}`);
-  expect(available(instances(lost, lost), true)).toBe(`The cluster is being made: ${says}`);
+    "shop-0, shop-1: mysqld ended while starting: unknown variable 'x=1'. If the error names a MySQL option, correct it in spec.config. Otherwise, run: kubectl logs shop-0-0.";
+  expect(available(instances(lost, lost))).toBe(`No primary is available yet (highest term: 1). ${says}`);
+  expect(available(instances(lost, lost), true)).toBe(`Creating the cluster. ${says}`);
 });
 
 test("reports connection exhaustion on the primary in the Available condition", () => {
-  const crowd = "connections are used up (all 40 of app): new ones are refused";
+  const crowd = "the connection limit has been reached (40), so new connections are rejected";
   expect(available(instances({ ...primary, crowd }, replica))).toMatch(
-    /^shop-0 takes writes in term 1; its connections are used up .* CALL porpoise\.kill_connection\(id\)\.$/,
+    /^shop-0 is accepting writes in term 1, but the connection limit .* CALL porpoise\.kill_connection\(id\)\.$/,
   );
 });
 
@@ -211,8 +211,8 @@ test("a condition keeps the time of its last change", () => {
 });
 
 test.each([
-  { name: "ends soon", end: "2026-11-25T00:00:00Z", expected: "False/Expiring" },
-  { name: "has ended", end: "2026-11-20T00:00:00Z", expected: "False/Expired" },
+  { name: "expires soon", end: "2026-11-25T00:00:00Z", expected: "False/Expiring" },
+  { name: "has expired", end: "2026-11-20T00:00:00Z", expected: "False/Expired" },
 ])("TLSValid is $expected for a certificate that $name", ({ end, expected }) => {
   const observed = { instances: instances(primary), tls: { notAfter: new Date(end), renewed: [] } };
   const { conditions } = statusOf(sample({ instances: 1 }), {
@@ -238,7 +238,7 @@ test.each([
     after: { a: { b: 1 } },
     patch: { a: { c: null } },
   },
-  { name: "a list, whole", before: { a: [1, 2] }, after: { a: [1] }, patch: { a: [1] } },
+  { name: "a list, which is replaced", before: { a: [1, 2] }, after: { a: [1] }, patch: { a: [1] } },
   { name: "from nothing", before: undefined, after: { a: 1 }, patch: { a: 1 } },
 ])("builds a merge patch: $name", ({ before, after, patch }) => {
   expect(mergePatch(before, after)).toEqual(patch);

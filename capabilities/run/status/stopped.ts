@@ -10,8 +10,8 @@ export function stopping({ cluster, observed }: Facts): Finding | undefined {
   if (!isStopped(cluster)) return undefined;
   const waitsFor = observed.stop?.waitsFor;
   if (waitsFor === undefined)
-    return { type: "Reconciling", status: "False", reason: GOOD, message: "Stopped: no pods." };
-  const message = `Stops: waits for ${waitsFor}.`.slice(0, 4_000);
+    return { type: "Reconciling", status: "False", reason: GOOD, message: "The cluster is stopped." };
+  const message = `Stopping the cluster: waiting for ${waitsFor}.`.slice(0, 4_000);
   return { type: "Reconciling", status: "True", reason: "Updating", message };
 }
 
@@ -21,4 +21,4 @@ export function isStarting(cluster: Cluster, members: Members): boolean {
   return !isStopped(cluster) && members.leader === undefined && before?.reason === "Stopped";
 }
 
-export const starting = ({ all }: Members): string => `Starts: ${progress(all)}.`;
+export const starting = ({ all }: Members): string => `Starting the cluster. ${progress(all)}.`;

@@ -52,7 +52,7 @@ function ofMembers({ members: { answers, writers }, now }: Facts): string[] {
 function ofWriter({ name, writesBlocked: writes, crowd }: MemberStatus, now: Date): string[] {
   const isLong = writes !== undefined && now.getTime() - Date.parse(writes.since) >= LONG_MS;
   return [
-    ...(isLong ? [`Since ${writes.since} writes wait for ${writes.by}.`] : []),
+    ...(isLong ? [`Since ${writes.since}, writes have been waiting for ${writes.by}.`] : []),
     ...(crowd === undefined ? [] : [`${name}: ${crowd}.`]),
   ];
 }
