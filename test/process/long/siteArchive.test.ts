@@ -1,6 +1,6 @@
 /**
- * A follower begins with a dump, and is fed by the archive whenever the other's primary cannot: by the real
- * Jobs, archive, link and agents. The tests are one story.
+ * A standby cluster bootstraps from a dump and replicates from the archive whenever the source primary cannot
+ * serve it. Uses the real Jobs, archiver, link and agents. The tests depend on each other's order.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -29,7 +29,7 @@ let startAnew: () => void;
 const leader = (): Promise<Instance> => follower.settled({ limitMs: LIMIT_MS });
 const SUM = "SELECT COUNT(*) n, SUM(CRC32(body)) sum FROM app.notes";
 
-/** When it has all that the writer has. */
+/** Waits until the standby has all of the source's rows and replicates from the given origin. */
 async function follows(by: "archive" | "primary"): Promise<SiteStatus> {
   const wanted = JSON.stringify(await writer.sql(SUM));
   let site: SiteStatus | undefined;
@@ -55,7 +55,7 @@ beforeAll(async () => {
   await writer.sql("CREATE TABLE app.notes (id INT AUTO_INCREMENT PRIMARY KEY, body LONGBLOB)");
   await writer.sql("CREATE EVENT app.daily ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 0");
   await waitUntil(
-    "a note of the event",
+    "the event to be recorded",
     async () => (await writer.sql("SELECT 1 FROM porpoise.event")).length > 0,
   );
   const endpoint = { host: writer.host, port: PORTS.mysql };
@@ -95,7 +95,7 @@ afterAll(async () => {
   for (const end of ends.reverse()) await end();
 });
 
-test("what the writer's logs no longer have comes from the archive, the rest from its primary", async () => {
+test("a standby reads purged transactions from the archive and the rest from the primary", async () => {
   await note(100);
   await writer.sql("DROP EVENT app.daily");
   await writer.sql("FLUSH BINARY LOGS");
@@ -110,7 +110,7 @@ test("what the writer's logs no longer have comes from the archive, the rest fro
   await follows("primary");
 }, 200_000);
 
-test("without a way to the primary it follows by the archive, and says until when it has everything", async () => {
+test("a standby that cannot reach the primary replicates from the archive and reports its progress", async () => {
   isReached = false;
   startAnew();
   const since = Date.now();
@@ -120,7 +120,7 @@ test("without a way to the primary it follows by the archive, and says until whe
   await follows("archive");
   const isTold = async () => Date.parse((await follows("archive")).archive?.until ?? "") > since;
   await waitUntil("a moment after the cut", isTold);
-  // Longer than a receiver waits for a sign of life.
+  // Stay idle for longer than the receiver's heartbeat timeout.
   await waitUntil(
     "a quiet time",
     async () => ((await follows("archive")).silentMs ?? 0) > 4_000 || Date.now() > since + 20_000,
@@ -128,7 +128,7 @@ test("without a way to the primary it follows by the archive, and says until whe
   expect((await follows("archive")).problem).toBeUndefined();
 }, 200_000);
 
-test("and by the primary again as soon as that answers", async () => {
+test("a standby returns to the primary as soon as it is reachable", async () => {
   isReached = true;
   await note(100);
   await follows("primary");

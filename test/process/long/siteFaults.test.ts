@@ -1,6 +1,7 @@
 /**
- * Random faults in the midst of changes of the writer, by real agents, mysqlds and links. Clients of both
- * sites count one row up at all times. `N=100 SEED=7`; `MEMBERS=1` is lighter, but then no site fails over.
+ * Injects random faults during site switchovers, with real agents, mysqld processes and links. Clients at
+ * both sites continuously increment one row. Configure with `N=100 SEED=7`. `MEMBERS=1` is lighter, but then
+ * neither site can fail over.
  */
 import { existsSync } from "node:fs";
 import type { Connection } from "mysql2/promise";
@@ -16,9 +17,9 @@ import { IDS, LIMIT_MS, otherOf, TwoSites, type Site } from "../twoSites";
 const [N = 0, SEED = 0, MEMBERS = 0] = Object.entries({ N: 8, SEED: 1, MEMBERS: 3 }).map(([name, usual]) =>
   Number(process.env[name] ?? usual),
 );
-/** Of a hand-over that nothing disturbs; a fault comes before one of them, or before its answer. */
+/** The number of requests in an undisturbed switchover. A fault precedes one request or its response. */
 const ORDERS = 7;
-/** Longer than the writer stays closed by itself, for some. */
+/** Some outages last longer than the timeout after which the primary site resumes writes. */
 const AWAY_MS = [500, 3_000, 12_000];
 
 const sites = new TwoSites(67);
@@ -37,14 +38,14 @@ interface Aim {
   readonly awayMs: number;
 }
 
-/** Each has struck when it returns, and is over when its promise resolves. */
+/** Each function injects its fault before returning, and resolves when the fault is over. */
 const FAULTS: Readonly<Record<string, (aim: Aim) => Promise<unknown>>> = {
   "mysqld killed": async ({ mysqld }) => process.kill(mysqld, "SIGKILL"),
   "agent killed": async ({ agent }) => process.kill(agent, "SIGKILL"),
   async frozen({ mysqld, agent, awayMs }) {
     for (const pid of [mysqld, agent]) process.kill(pid, "SIGSTOP");
     await sleep(awayMs);
-    // The supervisor may have ended them meanwhile.
+    // The supervisor may have killed them in the meantime.
     for (const pid of [mysqld, agent]) if (existsSync(`/proc/${pid}`)) process.kill(pid, "SIGCONT");
   },
   async "link cut"({ site, awayMs }) {
@@ -68,7 +69,7 @@ afterAll(async () => {
   await sites.close();
 });
 
-/** Without any further order. @returns who takes writes then */
+/** Waits, without sending requests, until one site accepts writes, and returns it. */
 async function settled(): Promise<Site> {
   for (const cluster of Object.values(sites.clusters)) await cluster.settled({ limitMs: LIMIT_MS });
   let writer: Site | undefined;
@@ -89,13 +90,13 @@ const pick = <T>(all: readonly T[]): T => all[Math.floor(next() * all.length)];
 const incidents = Array.from({ length: N }, () => ({
   fault: pick(Object.keys(FAULTS)),
   of: pick(["writer", "follower"]),
-  // The first three orders only ask.
+  // The first three requests are read-only.
   moment: 6 + Math.floor(next() * (2 * ORDERS - 6)),
   awayMs: pick(AWAY_MS),
 }));
 
 test.each(incidents)(
-  `seed ${SEED}: $fault, of the $of, at moment $moment, for $awayMs ms`,
+  `a site switchover loses no commit (seed ${SEED}): $fault on the $of at fault point $moment for $awayMs ms`,
   async ({ fault, of, moment, awayMs }) => {
     const from = await settled();
     const to = otherOf(from);
@@ -121,7 +122,7 @@ test.each(incidents)(
       return handOver(disturbed(from), { leader: disturbed(to), clusterId: IDS[to] });
     };
     let outcome = await attempt();
-    // A switchover ends before the fault's moment while the replica lags.
+    // While the standby lags, a switchover stops before it reaches the fault point.
     for (let retries = 10; retries > 0 && struck.length === 0; retries--) outcome = await attempt();
     expect(struck.length, `faults injected before ${JSON.stringify(outcome)}`).toBe(1);
     await Promise.all(struck);

@@ -1,7 +1,7 @@
 /**
- * A snapshot of a replica's volume as a backup, on real mysqlds, and restores from it: to its own moment,
- * and to a later one. A stopped mysqld whose files are copied stands for the storage; binary logs of a
- * later moment stand for those that were flushed before InnoDB.
+ * Backs up a replica by volume snapshot and restores it, both as taken and to a later point in time. Copying
+ * a frozen mysqld's files simulates the snapshot. Substituting later binary logs simulates logs that were
+ * flushed ahead of InnoDB.
  */
 import { execFileSync } from "node:child_process";
 import { readdirSync, rmSync } from "node:fs";
@@ -21,7 +21,7 @@ import { prepareTable, Writer } from "../writers";
 const NET = 93;
 const NEW_ID = "7d3c1a52-0000-4000-8000-000000000193";
 const ROWS = 150;
-/** They have a GTID, and no part in InnoDB. */
+/** These statements get a GTID but change nothing in InnoDB. */
 const INEFFECTIVE = ["DROP USER IF EXISTS nobody", "DROP TABLE IF EXISTS app.nothing", "FLUSH PRIVILEGES"];
 
 let cluster: Cluster;
@@ -59,11 +59,11 @@ async function succeeds(job: Job): Promise<Extract<JobResult, { path: string }>>
 
 interface Logged {
   readonly gtid: string;
-  /** It wrote a row of the writers: agents write, too. */
+  /** True for a writer's row, false for a transaction of the agent. */
   readonly isRow: boolean;
 }
 
-/** By the source's binary logs, in order. */
+/** Lists the transactions in the source's binary logs, in order. */
 async function logged(): Promise<readonly Logged[]> {
   const all: { gtid: string; isRow: boolean }[] = [];
   for (const { Log_name: file } of await source.sql("SHOW BINARY LOGS"))
@@ -79,7 +79,7 @@ async function logged(): Promise<readonly Logged[]> {
 const volumeOf = ({ directory }: Instance): string => join(directory, "data");
 const copy = (from: string, to: string): void => void execFileSync("cp", ["-a", from, to]);
 
-/** All of the volume, as it is at one moment. @returns where it lies */
+/** Copies the volume while mysqld is frozen and returns the copy's path. */
 async function take(name: string): Promise<string> {
   const taken = join(cluster.directory, name);
   const pid = await source.mysqldPid();
@@ -92,7 +92,7 @@ async function take(name: string): Promise<string> {
   return taken;
 }
 
-/** The binary logs of now take the place of those in a snapshot. */
+/** Replaces a snapshot's binary logs with the current ones. */
 function bringLogsAhead(taken: string): void {
   const logs = (volume: string): string[] =>
     readdirSync(join(volume, "mysql")).filter((file) => file.startsWith("binlog."));
@@ -115,9 +115,9 @@ async function rowsOn(volume: string, net: number): Promise<number> {
   }
 }
 
-test("all transactions up to its end and no others, though its binary logs have more; and any later moment", async () => {
+test("a snapshot restores exactly its own transactions when its binary logs are ahead, and supports PITR", async () => {
   const primary = await cluster.settled({ limitMs: 300_000 });
-  await archive.says("that it has begun", ({ problem }) => problem === undefined);
+  await archive.says("that archiving has started", ({ problem }) => problem === undefined);
   const writers = [1, 2, 3, 4].map((each) => new Writer(cluster, `w${each}`));
   const written = (): number => writers.reduce((sum, { acks }) => sum + acks.length, 0);
   for (const rows of [ROWS / 3, (2 * ROWS) / 3, ROWS]) {

@@ -1,6 +1,6 @@
 /**
- * Temporary files lie on the data volume, within a limit: one large sort, or one large transaction, fails as
- * a statement, and whoever else writes notices nothing. The volume is a small tmpfs.
+ * Temporary files on the data volume are limited, so an oversized sort or transaction fails without affecting
+ * other writers. The volume is a small tmpfs.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
@@ -11,7 +11,7 @@ import { BOOT_MS, CLUSTER, Lab, SECRETS, type Member } from "../mysqld";
 import { waitUntil } from "../../../testkit/waits";
 
 const VOLUME_MIB = 900;
-/** MiB of the table, and of each copy of it in a sort or a transaction. */
+/** The size of the table, and of each copy of it in a sort or transaction. */
 const TABLE_MIB = 64;
 
 let lab: Lab;
@@ -55,7 +55,7 @@ async function client(): Promise<Connection> {
   return app;
 }
 
-/** Runs it beside small commits. @returns its error, and the longest that one of these took, ms */
+/** Runs the statement alongside small commits. Returns its error and the slowest commit's duration. */
 async function beside(statement: string): Promise<{ readonly failed: string; readonly slowestMs: number }> {
   const [large, small] = [await client(), await client()];
   let isOver = false;
@@ -84,7 +84,7 @@ test.each([
   ],
   ["transaction", `INSERT INTO other (pad) SELECT pad FROM pads, (${copies}) c`],
   ["result between two steps", `INSERT INTO pads (pad) SELECT pad FROM pads, (${copies}) c`],
-])("a %s larger than the volume fails by itself", async (_, statement) => {
+])("a %s larger than the volume fails without affecting other writers", async (_, statement) => {
   const pid = await leader.pid();
   const { failed, slowestMs } = await beside(statement);
   expect(failed).toMatch(/interrupted|Connection lost/);
@@ -93,7 +93,7 @@ test.each([
   expect(await leader.pid()).toBe(pid);
 });
 
-test("the limit is no limit for what fits", async () => {
+test("a sort within the temporary file limit succeeds", async () => {
   await (await client()).query("DROP TABLE other");
   const app = await client();
   const sort = "SELECT COUNT(r) n FROM (SELECT ROW_NUMBER() OVER (ORDER BY pad) r FROM pads) s";

@@ -1,7 +1,7 @@
 /**
- * A new cluster from SQL, by the program of its Job on a real mysqld: files as people save them, and dumps of
- * other servers. The application finds all of it as its own; what MySQL refuses is told with file and line,
- * and leaves nothing.
+ * Tests the Job that bootstraps a cluster from SQL files in various encodings and from other servers' dumps.
+ * The application must own the result. An SQL error must be reported with file and line and leave no data
+ * behind.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -31,7 +31,7 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** As a mounted ConfigMap has them. */
+/** Writes the files in the layout of a mounted ConfigMap. */
 function folder(name: string, files: Readonly<Record<string, string | Buffer>>): SqlSource {
   const path = join(directory, name);
   mkdirSync(join(path, "..data"), { recursive: true });
@@ -52,13 +52,13 @@ async function run(sql: readonly SqlSource[], more: Partial<InitConfig> = {}): P
   return startJob(directory, "init", config).ended;
 }
 
-/** A table with one row, whose text says how the file was saved. */
+/** Builds a script that creates a table with one non-ASCII row, which reveals encoding errors. */
 const sqlOf = (table: string): string =>
   `-- größe\nCREATE TABLE ${table} (a VARCHAR(20));\nDELIMITER $$\nINSERT INTO ${table}\n VALUES ('zwölf')$$\nDELIMITER ;\n`;
 const windows = (text: string): string => text.replaceAll("\n", "\r\n");
 const zstd = (text: string): Buffer => execFileSync("zstd", ["-c"], { input: text });
 
-test("an application finds what its files say, and owns it", async () => {
+test("loads SQL files in every supported encoding and makes the application their owner", async () => {
   const ways: Readonly<Record<string, string | Buffer>> = {
     plain: sqlOf("plain"),
     marked: `\ufeff${sqlOf("marked")}`,
@@ -97,7 +97,7 @@ test("an application finds what its files say, and owns it", async () => {
     for (const way of Object.keys(ways))
       expect((await app.query(`SELECT a FROM ${way}`))[0]).toEqual([{ a: "zwölf" }]);
     expect((await app.query("SELECT * FROM seen"))[0]).toEqual([{ a: "zwölf" }]);
-    await app.query("ALTER VIEW seen AS SELECT a FROM gzip"); // Only its definer may.
+    await app.query("ALTER VIEW seen AS SELECT a FROM gzip"); // Only the view's definer can alter it.
     expect(
       (await app.query("SELECT UNIX_TIMESTAMP(at) at, my_orders.digest('a') digest FROM my_orders.items"))[0],
     ).toEqual([{ at: 1782900000, digest: "0cc175b9c0f1b6a831c399e269772661" }]);
@@ -124,7 +124,7 @@ test("an application finds what its files say, and owns it", async () => {
   }
 });
 
-/** Of a recorded dump, from 1: a wrong statement is put there. */
+/** The one-based line of a recorded dump at which an invalid statement is inserted. */
 const EVENTS_LINE =
   1 +
   readFileSync(join(RECORDED, "mysql-5.7/all.sql"), "latin1")
@@ -165,7 +165,7 @@ test.each<[string, () => SqlSource, RegExp]>([
     () => folder("none", { "a.zip": Buffer.from("504b030414", "hex") }),
     /^ConfigMap none, a\.zip is a ZIP archive/,
   ],
-])("%s is told, and nothing is left", async (_, source, says) => {
+])("SQL bootstrap reports %s and leaves no data behind", async (_, source, says) => {
   const { code, result } = await run([source()]);
   expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(says) } });
   expect([leftIn(data()), leftIn(join(directory, "tmp"))]).toEqual([[], []]);

@@ -1,4 +1,4 @@
-/** A failure at any step of startup leaves the instance closed, and the retry completes every step. */
+/** A failure at any startup step leaves the instance fenced, and the retry completes every step. */
 import { existsSync } from "node:fs";
 import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -56,9 +56,9 @@ async function start(member: Member, topology = "raft"): Promise<string | undefi
   return member.mysql.start({ isGivenUp: true }).then(() => undefined, String);
 }
 
-/** The `async` topology starts mysqld with the same verb as `raft`. */
+/** The `async` topology starts mysqld with the same action as `raft`. */
 test.each(["raft", "group"])(
-  "%s: stays closed after a failure at each step, then completes all",
+  "%s: mysqld stays down after a failure at each startup step, and a retry completes all steps",
   async (topology) => {
     const member = await restoredMember();
     if (topology === "group") member.mysql = createGroupMysqld(member.options);
@@ -147,7 +147,7 @@ test("a new agent completes an interrupted startup, and encryption resumes after
   expect([await member.pid(), await member.executed()]).toEqual([pid, ""]);
 });
 
-test("a table that cannot be encrypted keeps restored data closed, and is reported on data in use", async () => {
+test("a table that cannot be encrypted blocks startup after a restore, but is only reported on a live instance", async () => {
   const member = await restoredMember();
   intercept(controlSession(member), (sql) => {
     if (sql.includes("ALTER TABLE `shop`.`child`"))

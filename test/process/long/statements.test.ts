@@ -1,6 +1,6 @@
 /**
- * What one person's statement does to everybody (docs/adr/0009): on real mysqlds, over a link that a test
- * makes slow.
+ * Tests how one client's statement affects all others (docs/adr/0009), with real mysqld processes and a
+ * throttled replication link.
  */
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { Link } from "../link";
@@ -8,7 +8,7 @@ import { Lab, SECRETS, type Member } from "../mysqld";
 import { sleep, waitUntil } from "../../../testkit/waits";
 import { firstTerm } from "../firstTerm";
 
-/** The product's is 10 s, and the probe's 5 s. */
+/** In production the stall timeout is 10 s and the probe interval is 5 s. */
 const STALLED_MS = 2_000;
 const PROBE_MS = 300;
 const MB = 1e6;
@@ -37,12 +37,11 @@ afterAll(async () => {
 
 const told = (type: string, from: number) => a.events.slice(from).filter((event) => event.type === type);
 
-/** So many megabytes in one commit. */
 const rows = (megabytes: number): string =>
   `INSERT INTO app.big (v) WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${megabytes * 1_000})
    SELECT /*+ SET_VAR(cte_max_recursion_depth = 1000000) */ REPEAT('x', 1000) FROM n`;
 
-test("a commit that is still on its way to a replica is no stall: it ends, and the status names it", async () => {
+test("a slowly replicating large commit completes, is named in the status and is not a stall", async () => {
   const from = a.events.length;
   const [loader, writer] = [await a.connect(SECRETS.app), await a.connect(SECRETS.app)];
   link.bytesPerSecond = 3 * MB;
@@ -67,7 +66,7 @@ test("a commit that is still on its way to a replica is no stall: it ends, and t
   for (const connection of [loader, writer]) connection.destroy();
 });
 
-test("FLUSH TABLES WITH READ LOCK is no stall, however long: the status says whose it is", async () => {
+test("FLUSH TABLES WITH READ LOCK is not a stall, and the status names its holder", async () => {
   const from = a.events.length;
   const [root, writer] = [await a.connect(SECRETS.root, true), await a.connect(SECRETS.app)];
   await root.query("FLUSH TABLES WITH READ LOCK");
@@ -83,26 +82,28 @@ test("FLUSH TABLES WITH READ LOCK is no stall, however long: the status says who
   for (const connection of [root, writer]) connection.destroy();
 });
 
-test("a link that dies in the midst of a large commit is told in time", async () => {
+test("a link failure during a large commit is reported as a stall promptly", async () => {
   const from = a.events.length;
   const loader = await a.connect(SECRETS.app);
   link.bytesPerSecond = 3 * MB;
   const load = loader.query(rows(24)).catch(() => undefined);
-  await waitUntil("it is on its way", () => /MB of it sent/.test(a.mysql.snapshot().blocked?.by ?? ""));
+  await waitUntil("the commit to start replicating", () =>
+    /MB of it sent/.test(a.mysql.snapshot().blocked?.by ?? ""),
+  );
   expect(told("stalled", from)).toEqual([]);
   link.bytesPerSecond = 0;
   const died = performance.now();
   await waitUntil("stalled", () => told("stalled", from).length > 0);
   const ms = performance.now() - died;
   console.log(`told ${Math.round(ms)} ms after the link had died`);
-  // What the sockets on the way still take is sent.
+  // Sending continues until the socket buffers are full.
   expect(ms).toBeLessThan(2 * STALLED_MS + 2_000);
   link.bytesPerSecond = Infinity;
   await load;
   loader.destroy();
 });
 
-test("what is larger than a commit may be fails as a statement, with its own error; a replica has no limit", async () => {
+test("an oversized transaction fails with error 1197, and replicas have no size limit", async () => {
   const limit = async (member: Member) =>
     Number((await member.sql("SELECT @@global.max_binlog_cache_size bytes"))[0]?.["bytes"]);
   const before = await limit(a);
@@ -114,10 +115,13 @@ test("what is larger than a commit may be fails as a statement, with its own err
   await app.query("INSERT INTO app.small VALUES ()");
   app.destroy();
   a.mysql.applyOnlineConfig({});
-  await waitUntil("a quarter of what is free again", async () => (await limit(a)) > before / 2);
+  await waitUntil(
+    "the default limit of a quarter of the free space",
+    async () => (await limit(a)) > before / 2,
+  );
 });
 
-test("a hand-over does not wait until a long statement that it cut off is undone", async () => {
+test("a switchover does not wait for a long statement to roll back", async () => {
   await a.sql("CREATE TABLE app.many (id INT AUTO_INCREMENT PRIMARY KEY, v VARCHAR(100), KEY (v))");
   await a.sql(rows(400).replace("app.big", "app.many").replace("'x', 1000", "'x', 90"));
   const app = await a.connect(SECRETS.app);
@@ -126,18 +130,18 @@ test("a hand-over does not wait until a long statement that it cut off is undone
     () => "an error",
   );
   const changed = async (): Promise<number> => {
-    await sleep(150); // MySQL renews that table only when nobody has read it for 0.1 s.
+    await sleep(150); // MySQL refreshes innodb_trx only after 0.1 s without a read.
     const [row] = await a.sql("SELECT MAX(trx_rows_modified) n FROM information_schema.innodb_trx");
     return Number(row?.["n"]);
   };
-  await waitUntil("much to undo", async () => (await changed()) > 80_000, 60_000);
+  await waitUntil("a large uncommitted change", async () => (await changed()) > 80_000, 60_000);
   expect((await a.mysql.unfinished())?.what).toMatch(
     /^what connection \d+ \(app from 127\.0\.0\.1\) has done in \d+ s, [\d,]+ rows changed$/,
   );
   const [from, rowsChanged] = [a.events.length, await changed()];
   const started = performance.now();
   a.mysql.start(1, { verb: "quiesce" });
-  // Either way it can be handed over then.
+  // The switchover can proceed after either event.
   await waitUntil(
     "the end",
     () => told("quiesced", from).length + told("mysqldExited", from).length > 0,

@@ -1,5 +1,5 @@
 /**
- * A cluster that is to be stopped: closed by its leader before any pod goes, under writers, on real mysqlds.
+ * When a cluster is stopped under write load, the primary stops accepting writes before any pod is removed.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
@@ -27,15 +27,17 @@ const acked = (): number => writers.reduce((sum, { acks }) => sum + acks.length,
 const statuses = (): Promise<MemberStatus[]> =>
   Promise.all(cluster.instances.map((instance) => instance.status()));
 
-test("the leader closes and hands over to nobody; no mysqld is killed, all hold the same; taken back, they elect", async () => {
+test("stopping a cluster ends writes without a failover or data loss, and cancelling the stop elects a primary", async () => {
   await waitUntil("writes", () => acked() > 50);
   const primary = await cluster.settled();
   const before = await primary.status();
   await cluster.putIntent({ stopped: true });
-  await waitUntil("nobody leads", async () => (await statuses()).every(({ role }) => role !== "primary"));
-  // Each was told no since: an OK that was under way has been read.
+  await waitUntil("the primary to step down", async () =>
+    (await statuses()).every(({ role }) => role !== "primary"),
+  );
+  // Once each writer has seen an error, every OK that was in flight has been read.
   const told = writers.map(({ errors }) => errors.length);
-  await waitUntil("every writer is told no", () =>
+  await waitUntil("an error on every writer", () =>
     writers.every(({ errors }, at) => errors.length > (told[at] ?? 0)),
   );
   const written = acked();

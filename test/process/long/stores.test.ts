@@ -1,7 +1,6 @@
 /**
- * S3, Google Cloud Storage and Azure Blob Storage keep the promises of a store, on real servers: with
- * connections that break, processes that are killed, and settings that are wrong. What users read then never
- * has a secret in it.
+ * Tests the S3, Google Cloud Storage and Azure Blob Storage stores against real servers, with broken
+ * connections, killed processes and wrong settings. No error message may contain a secret.
  */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -34,9 +33,9 @@ import { bytes, keepsItsPromises, keysOf, sha256, text, textOf } from "../../sam
 const ROOT = join(__dirname, "../../..");
 const MIB = 1024 * 1024;
 const LARGE = 70 * MIB;
-/** The servers are built from their sources once a machine. */
+/** The servers are built from source once per machine. */
 const BUILD_MS = 3_600_000;
-/** For what never answers. */
+/** Short timeouts for servers that never respond. */
 const SHORT = { requestMs: 1_500, patienceMs: 3_000 };
 
 const home = mkdtempSync(join(tmpdir(), "stores-"));
@@ -51,7 +50,7 @@ afterAll(() => {
   rmSync(home, { recursive: true, force: true });
 });
 
-/** The one sentence that a user reads. @throws when nothing fails, or a secret is in it */
+/** Returns the operation's one-line error message. Fails if there is none or it contains a secret. */
 async function refusal(doing: Promise<unknown>): Promise<string> {
   const error: unknown = await doing.then(
     () => undefined,
@@ -87,29 +86,29 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
 
   keepsItsPromises(() => openStore(server.config()));
 
-  describe("connections that break", () => {
-    test("in the middle of an upload: it is whole all the same", async () => {
+  describe("with broken connections", () => {
+    test("completes an interrupted upload", async () => {
       wire.breaks({ of: "request", after: 5 * MIB, times: 2 });
       await store.put("broken/up", Readable.from(bytes(LARGE)));
       expect(wire.broken).toBe(2);
       expect(await sha256(await store.get("broken/up"))).toBe(await sha256(bytes(LARGE)));
     });
 
-    test("in the middle of a download: the rest follows", async () => {
+    test("resumes an interrupted download", async () => {
       await store.put("broken/down", Readable.from(bytes(LARGE)));
       wire.breaks({ of: "answer", after: 5 * MIB, times: 3 });
       expect(await sha256(await store.get("broken/down"))).toBe(await sha256(bytes(LARGE)));
       expect(wire.broken).toBe(3);
     });
 
-    test("before the answer to putIfAbsent: it knows its own object", async () => {
+    test("putIfAbsent recognises its own object after a lost response", async () => {
       wire.breaks({ of: "answer", after: 0, request: /^(PUT|POST) /, times: 1 });
       expect(await store.putIfAbsent("broken/once", Buffer.from("mine"))).toBe(true);
       expect(wire.broken).toBe(1);
       expect(await textOf(store, "broken/once")).toBe("mine");
     });
 
-    test("under one of four parts that are sent at once: the object is whole", async () => {
+    test("completes an upload when one of four parallel parts is interrupted", async () => {
       const hasty = await openStore(server.config(wire.port), { ...LIMITS, atOnce: 4 });
       wire.breaks({ of: "request", after: 5 * MIB, times: 1 });
       await hasty.put("broken/four", Readable.from(bytes(LARGE)));
@@ -117,7 +116,7 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
       expect(await sha256(await store.get("broken/four"))).toBe(await sha256(bytes(LARGE)));
     });
 
-    test("for good: an error within the limit, and no object", async () => {
+    test("fails within the timeout and leaves no object when every attempt is interrupted", async () => {
       const impatient = await openStore(server.config(wire.port), SHORT);
       wire.breaks({ of: "request", after: 5 * MIB, times: Infinity });
       const message = await refusal(impatient.put("broken/lost", Readable.from(bytes(LARGE))));
@@ -127,7 +126,7 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
     });
   });
 
-  describe("a pod", () => {
+  describe("an uploading process", () => {
     const run = (name: string, size: number) =>
       startChild({
         name,
@@ -153,7 +152,7 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
       await store.delete(["pod/memory"]);
     });
 
-    test("that is killed leaves no object", async () => {
+    test("leaves no object when it is killed", async () => {
       const pod = run("killed", 100_000 * MIB);
       await waitUntil("parts are sent", () => readFileSync(pod.log, "utf8").includes("sending"), 120_000);
       await pod.stop("SIGKILL");
@@ -161,7 +160,7 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
     });
   });
 
-  describe("says what is wrong", () => {
+  describe("error messages", () => {
     const errors = async (change: object, limits = SHORT): Promise<string[]> => {
       const wrong = await openStore({ ...server.config(), ...change }, limits);
       return [
@@ -173,14 +172,14 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
       ];
     };
 
-    test("no such bucket", async () => {
+    test("report a missing bucket", async () => {
       for (const message of await errors({ bucket: "nowhere", container: "nowhere" }))
         expect(message).toMatch(
           /^(bucket|container) nowhere at \S+: it does not exist \(\w+\); create it, or correct/,
         );
     });
 
-    test.runIf(checksKeys)("wrong credentials", async () => {
+    test.runIf(checksKeys)("report wrong credentials", async () => {
       const wrong = { AWS_ACCESS_KEY_ID: SECRETS.id, AWS_SECRET_ACCESS_KEY: `${SECRETS.key}x` };
       const azure = {
         AZURE_STORAGE_KEY: Buffer.from("another").toString("base64"),
@@ -193,13 +192,13 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
         );
     });
 
-    test("a port that nobody listens on", async () => {
+    test("report a refused connection", async () => {
       const [port = 0] = await freePorts(1);
       for (const message of await errors(server.config(port)))
         expect(message).toMatch(/: it does not answer \(ECONNREFUSED\); check its address/);
     });
 
-    test("a server that never answers", async () => {
+    test("report a server that never responds", async () => {
       const silent: Server = createServer((socket) => socket.on("error", () => undefined).resume());
       const [port = 0] = await freePorts(1);
       await new Promise<void>((listening) => silent.listen(port, "127.0.0.1", listening));
@@ -212,7 +211,7 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
   });
 });
 
-test("S3 by HTTPS: the CA of the store counts, and no other", async () => {
+test("S3 over HTTPS trusts a private CA only when it is configured", async () => {
   const directory = join(home, "tls");
   mkdirSync(directory);
   const authority = await testAuthority();
@@ -241,7 +240,7 @@ describe("a full store", () => {
   });
   afterAll(() => void execFileSync("umount", ["-l", mount]));
 
-  test("directory", async () => {
+  test("reports a full directory and leaves no partial object", async () => {
     const store = await openStore({ kind: "directory", path: join(mount, "directory") });
     const message = await refusal(store.put("a", Readable.from(bytes(LARGE))));
     expect(message).toBe(
@@ -251,7 +250,7 @@ describe("a full store", () => {
     await store.put("b", text("there is room again"));
   });
 
-  test("S3", async () => {
+  test("reports a full S3 bucket and leaves no partial object", async () => {
     const server = await s3Server(mount);
     const store = await openStore(server.config(), SHORT);
     expect(await refusal(store.put("a", Readable.from(bytes(LARGE))))).toMatch(/: it is full/);

@@ -1,9 +1,9 @@
 /**
- * Strict clients: openssl's -x509_strict, which is what Python's default context asks for since 3.13. A
- * cluster that a former release made has certificates that they refuse; it gets others while mysqld runs, and
- * nobody who is connected notices.
+ * Tests clients that use OpenSSL's -x509_strict, as Python does by default since 3.13. They reject the
+ * certificates of an earlier release, so these are replaced while mysqld runs, without affecting existing
+ * connections.
  *
- * `PYTHON` names the interpreter. An older one than 3.13 is told to be as strict.
+ * `PYTHON` selects the interpreter. Versions before 3.13 are configured to be equally strict.
  */
 import { execFile, execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -50,7 +50,7 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
-/** As the kubelet brings a Secret. */
+/** Writes the files as the kubelet mounts a Secret. */
 function mount({ ca, leaf }: typeof former): void {
   const content = { "ca.crt": ca.certificate, "tls.crt": leaf.certificate, "tls.key": leaf.key };
   for (const [name, text] of Object.entries(content)) writeFileSync(join(files, name), text);
@@ -63,7 +63,7 @@ function file(name: string, text: string): string {
   return join(directory, name);
 }
 
-/** "OK", or the errors by their numbers. */
+/** Returns "OK" or OpenSSL's verification errors. */
 function verified(ca: string, leaf: string, ...strict: readonly string[]): string {
   const args = ["verify", ...strict, "-CAfile", file("a.crt", ca), file("b.crt", leaf)];
   try {
@@ -75,7 +75,7 @@ function verified(ca: string, leaf: string, ...strict: readonly string[]): strin
   }
 }
 
-/** Says that it wants TLS, as MySQL's protocol has it, and leaves the rest to Python. */
+/** Sends MySQL's SSLRequest packet and leaves the handshake to Python. */
 const CLIENT = `
 import socket, ssl, struct, sys
 ca, host, port, name = sys.argv[1:]
@@ -100,45 +100,45 @@ async function python(ca: string): Promise<string> {
   return stdout.trim();
 }
 
-/** Checks the server, and is not strict. */
+/** Connects with ordinary, non-strict certificate verification. */
 const connect = (ca: string): Promise<Connection> =>
   createConnection({
     ...{ host: member.host, port: member.port, ssl: { ca } },
     ...{ user: "porpoise_repl", password: SECRETS.system.password },
   });
 
-describe("openssl takes all that we make, -x509_strict too", () => {
-  test("the cluster's", async () => {
+describe("openssl verify", () => {
+  test("accepts the cluster certificate with -x509_strict", async () => {
     const ca = await makeAuthority("porpoise retail/shop", validity.notBefore, validity.notAfter);
     const leaf = await issue(ca, request);
     expect(verified(ca.certificate, leaf.certificate, "-x509_strict")).toBe("OK");
   });
-  test("the webhooks'", async () => {
+  test("accepts the webhook certificate with -x509_strict", async () => {
     const { leaf, authority } = await makePair(new Date());
     expect(verified(authority, leaf.certificate, "-x509_strict")).toBe("OK");
   });
-  test("what a former release made is refused, and good again when both are renewed", () => {
+  test("rejects an earlier release's certificates with -x509_strict until both are renewed", () => {
     const strict = (ca: KeyPair, leaf: KeyPair) => verified(ca.certificate, leaf.certificate, "-x509_strict");
     expect(strict(former.ca, former.leaf)).toMatch(/Missing (Authority|Subject) Key Identifier/i);
     expect(strict(next.ca, next.leaf)).toBe("OK");
   });
-  test("whoever holds one CA's file and is shown the other's certificate takes it", () => {
+  test("treats the original and the renewed CA as interchangeable", () => {
     expect(verified(former.ca.certificate, next.leaf.certificate)).toBe("OK");
     expect(verified(next.ca.certificate, former.leaf.certificate)).toBe("OK");
   });
 });
 
-test("a running mysqld: strict clients come in when its files are renewed, and who was connected stays", async () => {
+test("strict clients can connect after certificate renewal, without a restart or dropped connections", async () => {
   expect(await python(former.ca.certificate)).toMatch(/Missing (Authority|Subject) Key Identifier/i);
   const connected = await connect(former.ca.certificate);
   const pid = await member.pid();
   const loads = (): number => member.logged.filter((line) => line.startsWith("certificate loaded")).length;
-  await waitUntil("the first", () => loads() > 0);
+  await waitUntil("the first certificate to be loaded", () => loads() > 0);
   const before = loads();
   mount(next);
   await waitUntil("it is loaded", () => loads() > before);
   expect(await python(next.ca.certificate)).toBe("connected");
-  // The file that an application had mounted or copied before.
+  // An application may still have the previous CA file.
   for (const ca of [former.ca, next.ca]) (await connect(ca.certificate)).destroy();
   expect((await connected.query("SELECT 1 one"))[0]).toEqual([{ one: 1 }]);
   connected.destroy();

@@ -1,6 +1,6 @@
 /**
- * The Secret of the agents' own accounts changes: members read it one after the other, those that are away
- * not at all, and all must reach their mysqld and each other meanwhile.
+ * When the system accounts' Secret changes, members see it at different times, and stopped members miss it.
+ * Throughout, every agent must reach its mysqld and the other members.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Secrets } from "../../../agent/mysqld/options";
@@ -13,7 +13,6 @@ import { firstTerm } from "../firstTerm";
 let lab: Lab;
 let leader: Member;
 let follower: Member;
-/** Joins late. */
 let away: Member;
 let toFollow: Verb;
 
@@ -22,7 +21,7 @@ const secretsOf = (password: string): Secrets => ({
   system: { ...SECRETS.system, password },
   replication: { username: "porpoise_repl", password: `${password} of the replicas` },
 });
-/** For the test alone: lets it look at members whatever becomes of the others. */
+/** A test account that keeps working while the system passwords change. */
 const WATCHER = { username: "watcher", password: "w" };
 
 beforeAll(async () => {
@@ -43,7 +42,7 @@ async function sql(member: Member, statement: string): Promise<Record<string, un
   return Array.isArray(rows) ? (rows as Record<string, unknown>[]) : [];
 }
 
-/** Whether both accounts take the passwords of these Secrets, the one between members from the network. */
+/** Checks the system account through the socket and the replication account over the network. */
 async function takes(member: Member, secrets: Secrets): Promise<boolean> {
   for (const [account, viaSocket] of [
     [secrets.system, true],
@@ -56,27 +55,27 @@ async function takes(member: Member, secrets: Secrets): Promise<boolean> {
   return true;
 }
 
-/** Ends sessions; whoever had them must log in again. */
+/** Kills the matching sessions, which forces their owners to log in again. */
 async function end(member: Member, whose: string): Promise<void> {
   const rows = await sql(member, `SELECT id FROM information_schema.processlist WHERE ${whose}`);
   for (const { id } of rows) await sql(member, `KILL ${String(id)}`).catch(() => undefined);
 }
 
-test("a member that has the new Secret before the leader reaches its mysqld and the leader all the same", async () => {
+test("a replica that sees the new system password before the primary still reaches both servers", async () => {
   follower.has(secretsOf("second"));
   await end(follower, "user = 'porpoise'");
   expect(await follower.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
   expect(await takes(leader, secretsOf("second"))).toBe(false);
 });
 
-test("once the leader has it everybody takes the new passwords, and the ones before", async () => {
+test("all members accept the new and previous system passwords once the primary sees the Secret", async () => {
   leader.has(secretsOf("second"));
   await waitUntil("the leader", () => takes(leader, secretsOf("second")));
   await waitUntil("the replica", () => takes(follower, secretsOf("second")));
   expect([await takes(leader, SECRETS), await takes(follower, SECRETS)]).toEqual([true, true]);
 });
 
-test("a receiver that logs in with a password of long ago is told as lost, and follows again", async () => {
+test("a receiver with an outdated password is reported as lost and reconnects", async () => {
   const from = follower.events.length;
   for (const member of [leader, follower]) member.has(secretsOf("third"));
   await waitUntil("the leader", () => takes(leader, secretsOf("third")));
@@ -88,7 +87,7 @@ test("a receiver that logs in with a password of long ago is told as lost, and f
   expect(await follower.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
 });
 
-test("a member that was away during the changes starts with the Secret as it is now, closed and without a transaction", async () => {
+test("a member that missed the password changes starts fenced with the current Secret and no errant transaction", async () => {
   away = await (await lab.member(3)).fromTemplate();
   await away.has(secretsOf("third")).run(0, { verb: "startMysqld" }, BOOT_MS);
   expect([await takes(away, secretsOf("third")), await takes(away, SECRETS)]).toEqual([true, true]);
@@ -99,18 +98,18 @@ test("a member that was away during the changes starts with the Secret as it is 
   expect(await away.run(1, toFollow)).toEqual({ type: "followed", term: 1 });
 });
 
-test("a replica that was started since the change is let in, though no commit is acknowledged without it", async () => {
+test("a replica that knows only the new password can connect even while commits wait for it", async () => {
   for (const member of [follower, away]) await member.run(1, { verb: "stopReceiver" });
   await follower.mysql.stop({ clean: false, limitMs: 0 });
-  await follower.has(secretsOf("fourth")).attach(); // A new agent: it has never seen the third.
+  await follower.has(secretsOf("fourth")).attach(); // The new agent has never seen the third password.
   await follower.run(1, { verb: "startMysqld" }, BOOT_MS);
   expect(await follower.tryRun(1, toFollow)).toMatchObject({ type: "failed" });
   leader.has(secretsOf("fourth"));
   await waitUntil(
-    "it follows",
+    "the replica to connect",
     async () => (await follower.tryRun(1, toFollow)).type === "followed",
     BOOT_MS,
   );
   await waitUntil("the leader's accounts", () => takes(leader, secretsOf("fourth")));
-  expect(await takes(leader, secretsOf("third"))).toBe(true); // Of those whose pods have the former Secret yet.
+  expect(await takes(leader, secretsOf("third"))).toBe(true); // Some pods may still have the previous Secret.
 });

@@ -1,7 +1,4 @@
-/**
- * An option that is taken out of the spec: mysqld is as one that never had it, without a restart, whoever had
- * set it.
- */
+/** Removing an option from the spec restores its default without a restart, however the option was set. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { onlineOptions } from "../../../api/plan/effectiveOptions";
 import { Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
@@ -9,8 +6,8 @@ import { PATIENT } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
 
 /**
- * Of each kind: numbers, words, sets, switches, texts, such as have a default of Porpoise's, or none but the
- * start's.
+ * Covers numbers, enums, sets, booleans and strings, including options with a Porpoise default and options
+ * whose default is computed at startup.
  */
 const FAR = {
   autocommit: "OFF",
@@ -59,7 +56,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test("set while it ran, and its agent was another one: back at once", async () => {
+test("resets removed options that a previous agent process set online", async () => {
   await cluster.putIntent({ onlineConfig: onlineOptions(FAR) });
   await settled();
   const far = await values();
@@ -74,7 +71,7 @@ test("set while it ran, and its agent was another one: back at once", async () =
   expect((await only.status()).options).toEqual({ refused: {}, takesBack: true });
 });
 
-test("mysqld was started with them: back at once, and the same mysqld", async () => {
+test("resets removed options that mysqld started with, without a restart", async () => {
   await cluster.writeConfig(FAR);
   await only.terminate();
   await only.start();
@@ -90,18 +87,18 @@ test("mysqld was started with them: back at once, and the same mysqld", async ()
   expect(await only.mysqldPid()).toBe(pid);
 });
 
-test("an init_connect that would cut everybody off is told, and cuts nobody off", async () => {
+test("reports and does not apply an init_connect that would block every login", async () => {
   await cluster.putIntent({ onlineConfig: { init_connect: "SET NAMES utf8mb5" } });
   const refused = async (): Promise<string | undefined> =>
     (await only.status()).options?.refused?.["init_connect"];
-  await waitUntil("it is told", async () => (await refused()) !== undefined);
+  await waitUntil("the rejected option to be reported", async () => (await refused()) !== undefined);
   expect(await refused()).toBe("nobody could log in with it: Unknown character set: 'utf8mb5'");
   const client = await connectApp(only.host, 5_000);
   await client.query("SELECT 1");
   client.destroy();
 });
 
-test("one that fails at the login of some is told with their names", async () => {
+test("reports the accounts for which init_connect fails", async () => {
   await cluster.putIntent({ onlineConfig: { init_connect: "SET GLOBAL long_query_time=1" } });
   await settled();
   const client = await connectApp(only.host, 5_000);
@@ -118,7 +115,7 @@ test("one that fails at the login of some is told with their names", async () =>
   });
 });
 
-test("nobody unloads the plugins by which commits wait for replicas", async () => {
+test("the semi-sync plugins cannot be uninstalled", async () => {
   for (const plugin of ["rpl_semi_sync_source", "rpl_semi_sync_replica"])
     await expect(only.sql(`UNINSTALL PLUGIN ${plugin}`)).rejects.toThrow(/can not be unloaded/);
 });

@@ -1,4 +1,4 @@
-/** Certificates are renewed under a running mysqld, which reads its files at its start alone. */
+/** Tests certificate renewal on a running mysqld, which on its own reads the files only at startup. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -17,7 +17,7 @@ let toFollow: Verb;
 beforeAll(async () => {
   lab = await Lab.open();
   files = join(lab.directory, "tls");
-  // No probe: what is written here is to be seen.
+  // Disable the write probe, so that any new transaction is caused by the renewal.
   const limits = { filesMs: 200, probeMs: 600_000 };
   leader = await (await lab.member(1, { limits })).fromTemplate();
   follower = await (await lab.member(2, { limits })).fromTemplate();
@@ -25,12 +25,12 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
-/** Until when the certificate in force is good, as mysqld says. */
+/** Returns the expiry of the certificate that mysqld has loaded. */
 async function goodUntil(member: Member): Promise<string> {
   return String((await member.sql("SHOW GLOBAL STATUS LIKE 'Ssl_server_not_after'"))[0]?.["Value"]);
 }
 
-/** Does it to the files; resolves when both members have loaded others. */
+/** Changes the certificate files and waits until both members have reloaded them. */
 async function loaded(change: () => Promise<void>): Promise<void> {
   const members = [leader, follower];
   const before = await Promise.all(members.map(goodUntil));
@@ -46,7 +46,7 @@ const dumps = async (): Promise<unknown[]> =>
     .filter((row) => row["Command"] === "Binlog Dump GTID")
     .map((row) => row["Id"]);
 
-/** All that a transaction anywhere, or a connection that was cut, would change. */
+/** Reads the state that any transaction or dropped replication connection would change. */
 async function traces(): Promise<unknown[]> {
   const of = async (member: Member): Promise<unknown[]> => [
     await member.sql("SELECT @@global.gtid_executed e, @@global.super_read_only ro"),
@@ -55,25 +55,25 @@ async function traces(): Promise<unknown[]> {
   return [await dumps(), await of(leader), await of(follower)];
 }
 
-test("a renewed certificate is shown within seconds, on a replica too; nothing is written, no receiver is cut", async () => {
+test("both members present a renewed certificate without a write or a replication reconnect", async () => {
   const before = await traces();
   await loaded(() => renewCertificate(files, { commonName: "renewed", forMs: 2 * 86_400_000 }));
   expect([leader, follower].map(shownCertificate)).toEqual(["renewed", "renewed"]);
   expect(await traces()).toEqual(before);
 });
 
-test("files that are no good leave the certificate in force, and the log says why", async () => {
+test("invalid certificate files are logged and leave the current certificate in effect", async () => {
   writeFileSync(join(files, "tls.crt"), "torn");
   const told = (): string | undefined =>
     leader.logged.find((line) => line.startsWith("certificate not loaded"));
-  await waitUntil("it is told", () => told() !== undefined);
+  await waitUntil("the load error to be logged", () => told() !== undefined);
   expect(told()).toContain("Unable to get certificate");
   expect(shownCertificate(leader)).toBe("renewed");
   await loaded(() => renewCertificate(files, { commonName: "good again" }));
   expect(shownCertificate(leader)).toBe("good again");
 });
 
-test("nobody can follow a leader whose certificate has ended; with the next one they can, without a restart", async () => {
+test("replication fails with an expired certificate and recovers after renewal without a restart", async () => {
   const endsAt = performance.now() + 10_000;
   await loaded(() => renewCertificate(files, { commonName: "ends", forMs: 10_000 }));
   await sleep(endsAt + 1_000 - performance.now());
