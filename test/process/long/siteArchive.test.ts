@@ -39,7 +39,7 @@ async function follows(by: "archive" | "primary"): Promise<SiteStatus> {
     if (has === wanted && site?.isCurrent && (site.archive !== undefined) === (by === "archive")) return true;
     throw new Error(JSON.stringify({ has, wanted, site }));
   };
-  await waitUntil(`it follows by the ${by}`, hasAll, 60_000);
+  await waitUntil(`the standby to catch up from the ${by}`, hasAll, 60_000);
   return site as SiteStatus;
 }
 
@@ -119,7 +119,7 @@ test("a standby that cannot reach the primary replicates from the archive and re
   await note(100);
   await follows("archive");
   const isTold = async () => Date.parse((await follows("archive")).archive?.until ?? "") > since;
-  await waitUntil("a moment after the cut", isTold);
+  await waitUntil("archived transactions from after the outage began", isTold);
   // Stay idle for longer than the receiver's heartbeat timeout.
   await waitUntil(
     "a quiet time",

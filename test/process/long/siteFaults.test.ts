@@ -53,7 +53,7 @@ const FAULTS: Readonly<Record<string, (aim: Aim) => Promise<unknown>>> = {
     await sleep(awayMs);
     await sites.link(site);
   },
-  "controller ended": async () => undefined,
+  "controller crashed": async () => undefined,
 };
 
 beforeAll(async () => {
@@ -81,7 +81,7 @@ async function settled(): Promise<Site> {
       writer !== undefined && (await (await sites.leader(otherOf(writer))).status()).site?.isCurrent === true
     );
   };
-  await waitUntil("one takes writes, and the other follows", goesOn, LIMIT_MS);
+  await waitUntil("one writable site and one current standby", goesOn, LIMIT_MS);
   return writer as Site;
 }
 
@@ -107,7 +107,7 @@ test.each(incidents)(
     const struck: Promise<unknown>[] = [];
     const pass = (): void => {
       if (now++ === moment) struck.push(FAULTS[fault](aim));
-      if (struck.length > 0 && fault === "controller ended") throw new Error("the controller has ended");
+      if (struck.length > 0 && fault === "controller crashed") throw new Error("injected controller crash");
     };
     const disturbed = (who: Site): SiteLeader => ({
       async order(request) {
@@ -128,10 +128,10 @@ test.each(incidents)(
     await Promise.all(struck);
     const writer = await settled();
     console.log(
-      `${outcome.is}: ${writer === to ? "the other" : "the same"} writes; ${counter.given.length} commits so far`,
+      `${outcome.is}: the ${writer === to ? "new" : "original"} site is writable, ${counter.given.length} commits so far`,
     );
     const { highest } = counter;
-    expect(counter.givenTwice, "numbers that were given twice").toBe(0);
+    expect(counter.givenTwice, "duplicate counter values").toBe(0);
     for (const { instances } of Object.values(sites.clusters))
       for (const instance of instances) {
         const hasAll = async () => Number((await instance.sql(READ_COUNTER))[0]?.["n"]) >= highest;

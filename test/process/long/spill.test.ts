@@ -67,7 +67,7 @@ async function beside(statement: string): Promise<{ readonly failed: string; rea
       slowestMs = Math.max(slowestMs, performance.now() - from);
     }
   })();
-  const failed = await large.query(statement).then(() => "it ended well", String);
+  const failed = await large.query(statement).then(() => "the statement succeeded", String);
   isOver = true;
   await writes;
   large.destroy();
@@ -83,7 +83,7 @@ test.each([
     `SELECT SUM(r) FROM (SELECT ROW_NUMBER() OVER (ORDER BY CONCAT(pad, n)) r FROM pads, (${copies}) c) s`,
   ],
   ["transaction", `INSERT INTO other (pad) SELECT pad FROM pads, (${copies}) c`],
-  ["result between two steps", `INSERT INTO pads (pad) SELECT pad FROM pads, (${copies}) c`],
+  ["temporary table", `INSERT INTO pads (pad) SELECT pad FROM pads, (${copies}) c`],
 ])("a %s larger than the volume fails without affecting other writers", async (_, statement) => {
   const pid = await leader.pid();
   const { failed, slowestMs } = await beside(statement);

@@ -133,7 +133,7 @@ const EVENTS_LINE =
 
 test.each<[string, () => SqlSource, RegExp]>([
   [
-    "a mistake",
+    "a syntax error",
     () => folder("mistake", { "1.sql": "SELECT 1;\n\nCREATE TABEL t (a INT);\n" }),
     /^ConfigMap mistake, 1\.sql, line 3: ERROR 1064 \(42000\): You have an error .* near 'TABEL t/,
   ],
@@ -145,12 +145,12 @@ test.each<[string, () => SqlSource, RegExp]>([
       : /^ConfigMap definer, 1\.sql, line 2: ERROR 1227 .* It names a DEFINER that does not exist: create/,
   ],
   [
-    "in a Secret",
+    "a syntax error in a Secret without its text",
     () => ({ ...folder("secret", { "1.sql": "CREATE USER joe IDENTFIED BY 'Joe-1'" }), isSecret: true }),
     /^ConfigMap secret, 1\.sql, line 1: ERROR 1064 \(42000\): (?!.*Joe-1)/,
   ],
   [
-    "in a dump of another server, by its own lines",
+    "the original line of an error in another server's dump",
     () => {
       const lines = readFileSync(join(RECORDED, "mysql-5.7/all.sql"), "latin1").split("\n");
       const wrong = [...lines.slice(0, EVENTS_LINE - 1), "NONSENSE;", ...lines.slice(EVENTS_LINE - 1)].join(
@@ -161,7 +161,7 @@ test.each<[string, () => SqlSource, RegExp]>([
     new RegExp(`^ConfigMap dump, all\\.sql, line ${EVENTS_LINE}: ERROR 1064`),
   ],
   [
-    "no SQL",
+    "a file that is not SQL",
     () => folder("none", { "a.zip": Buffer.from("504b030414", "hex") }),
     /^ConfigMap none, a\.zip is a ZIP archive/,
   ],

@@ -57,7 +57,7 @@ test("a slowly replicating large commit completes, is named in the status and is
   clearInterval(look);
   const ms = performance.now() - started;
   console.log(`24 MB at 3 MB/s: ${Math.round(ms)} ms; writes waited for ${by}`);
-  expect(ms, "else this test tests nothing").toBeGreaterThan(2 * STALLED_MS);
+  expect(ms, "the commit must outlast the stall timeout").toBeGreaterThan(2 * STALLED_MS);
   expect(told("stalled", from)).toEqual([]);
   const its = `the commit of connection ${loader.threadId} (app from 127.0.0.1) to reach replicas, `;
   expect(by?.startsWith(its), by).toBe(true);
@@ -75,7 +75,9 @@ test("FLUSH TABLES WITH READ LOCK is not a stall, and the status names its holde
   expect(told("stalled", from)).toEqual([]);
   const { by, since = 0 } = a.mysql.snapshot().blocked ?? {};
   expect(by).toBe(`the global read lock of connection ${root.threadId} (root from localhost)`);
-  expect(Math.abs(Date.now() - 3 * STALLED_MS - since), "since when").toBeLessThan(2_000);
+  expect(Math.abs(Date.now() - 3 * STALLED_MS - since), "error in the reported start time").toBeLessThan(
+    2_000,
+  );
   await root.query("UNLOCK TABLES");
   await write;
   await waitUntil("nobody waits any more", () => a.mysql.snapshot().blocked === undefined);
@@ -95,7 +97,7 @@ test("a link failure during a large commit is reported as a stall promptly", asy
   const died = performance.now();
   await waitUntil("stalled", () => told("stalled", from).length > 0);
   const ms = performance.now() - died;
-  console.log(`told ${Math.round(ms)} ms after the link had died`);
+  console.log(`stall reported ${Math.round(ms)} ms after the link failed`);
   // Sending continues until the socket buffers are full.
   expect(ms).toBeLessThan(2 * STALLED_MS + 2_000);
   link.bytesPerSecond = Infinity;
@@ -143,12 +145,12 @@ test("a switchover does not wait for a long statement to roll back", async () =>
   a.mysql.start(1, { verb: "quiesce" });
   // The switchover can proceed after either event.
   await waitUntil(
-    "the end",
+    "mysqld to quiesce or exit",
     () => told("quiesced", from).length + told("mysqldExited", from).length > 0,
     60_000,
   );
   const ms = performance.now() - started;
-  const ends = told("quiesced", from).length > 0 ? "by itself" : "mysqld was killed";
+  const ends = told("quiesced", from).length > 0 ? "mysqld quiesced" : "mysqld was killed";
   console.log(`closed after ${Math.round(ms)} ms, ${rowsChanged} rows to undo: ${ends}`);
   expect(await update).toBe("an error");
   expect(ms).toBeLessThan(5_000);

@@ -107,7 +107,7 @@ test("reports the accounts for which init_connect fails", async () => {
     /fails at the login of app\b.*, who is cut off: error 1227/.test(
       (await only.status()).options?.refused?.["init_connect"] ?? "",
     );
-  await waitUntil("it is told", told, 30_000);
+  await waitUntil("the failing account to be reported", told, 30_000);
   await cluster.putIntent({ onlineConfig: {} });
   await waitUntil("a client", async () => {
     const next = await connectApp(only.host, 5_000);
