@@ -1,4 +1,4 @@
-/** What costs no election, or only the one that is asked for: whole agents on real mysqlds. */
+/** Tests events that must cause no election, or only a requested one, with complete agents. */
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Cluster } from "../../../testkit/process/cluster";
@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test("a follower's agent may die while its mysqld serves on", async () => {
+test("killing a replica's agent causes neither an election nor a mysqld restart", async () => {
   const primary = await cluster.settled();
   const { term } = await primary.status();
   const replica = cluster.instances.find((each) => each !== primary);
@@ -36,19 +36,19 @@ test("a follower's agent may die while its mysqld serves on", async () => {
   expect(await verdict(cluster, same, writers)).toEqual(CLEAN);
 });
 
-test("SIGTERM of a replica's pod stops mysqld cleanly and waits for nobody's session", async () => {
+test("SIGTERM to a replica's pod stops mysqld cleanly without waiting for sessions", async () => {
   const primary = await cluster.settled();
   const replica = cluster.instances.find((each) => each !== primary);
   if (!replica) throw new Error("no replica");
   await replica.terminate();
   const log = await readFile(replica.logFile, "utf8");
   expect(log).toContain("Shutdown complete");
-  expect(log).not.toContain("Forcing close of thread"); // After 10 s of waiting for them.
+  expect(log).not.toContain("Forcing close of thread"); // mysqld logs this after waiting 10 s for a session.
   await replica.start();
   await cluster.settled();
 });
 
-test("POST /v1/transfer moves the primary where it is asked to", async () => {
+test("POST /v1/transfer switches over to the requested instance", async () => {
   const primary = await cluster.settled();
   const { term } = await primary.status();
   const target = cluster.instances.find((each) => each !== primary);
@@ -69,7 +69,7 @@ test("POST /v1/transfer moves the primary where it is asked to", async () => {
   expect(await verdict(cluster, next, writers)).toEqual(CLEAN);
 });
 
-test("I9: what somebody writes on a replica is found while its primary leads on; it serves nobody, its data stay", async () => {
+test("I9: a replica with an errant transaction stops serving and keeps its data until it is rebuilt", async () => {
   const primary = await cluster.settled();
   const replica = cluster.instances.find((each) => each !== primary);
   if (!replica) throw new Error("no replica");
@@ -78,9 +78,12 @@ test("I9: what somebody writes on a replica is found while its primary leads on;
   const stranger = await replica.connect();
   await stranger.query("INSERT INTO app.ids VALUES ('foreign')");
   stranger.destroy();
-  await waitUntil("it is found", async () => (await replica.status()).errant !== "");
+  await waitUntil(
+    "the errant transaction to be detected",
+    async () => (await replica.status()).errant !== "",
+  );
   expect((await replica.status()).errant).toMatch(/^[0-9a-f-]{36}:\d+$/);
-  await waitUntil("nobody is let in", async () => (await replica.probe("/replica")) === 503);
+  await waitUntil("the replica to stop serving reads", async () => (await replica.probe("/replica")) === 503);
   await expect(replica.connect()).rejects.toThrow(/offline mode/);
   expect(await replica.sql("SELECT id FROM app.ids WHERE id = 'foreign'")).toEqual([{ id: "foreign" }]);
   expect((await cluster.endpoint())?.instance).toBe(primary.name);
@@ -88,7 +91,7 @@ test("I9: what somebody writes on a replica is found while its primary leads on;
 
   // onDivergence: rebuild.
   await cluster.putIntent({ rebuildDiverged: true });
-  await waitUntil("it has its data from another", async () => (await replica.status()).errant === "");
+  await waitUntil("the replica to be rebuilt", async () => (await replica.status()).errant === "");
   await cluster.settled();
   expect(await verdict(cluster, primary, [])).toEqual(CLEAN);
   const told = await cluster.events();

@@ -1,6 +1,6 @@
 /**
- * `performance_schema=OFF`, as small servers have it: mysqld tells nothing of a copy, and the member comes
- * back all the same.
+ * With `performance_schema=OFF`, which is common on small servers, mysqld reports no clone progress. Cloning
+ * must still work.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Verb } from "../../../agent/raft/types";
@@ -16,7 +16,7 @@ beforeAll(async () => {
   lab = await Lab.open();
   const { replica, toFollow } = await openLeader(lab);
   clone = { ...toFollow, verb: "clone", donor: replica.id };
-  // Some 60 MB at that speed take three times as long as may pass without a sign.
+  // At this bandwidth, about 60 MB takes three times the stall timeout.
   const userConfig =
     "performance_schema=OFF\nclone_max_data_bandwidth=8\nclone_max_concurrency=1\nclone_delay_after_data_drop=3\n";
   member = await (await lab.member(3, { userConfig, limits: { cloneStallMs: 2_500 } })).fromTemplate();
@@ -30,15 +30,15 @@ const copying = async (): Promise<number | undefined> => {
   return found && Number(found["Id"]);
 };
 
-test("one that takes longer than a standstill may is finished", async () => {
+test("without the Performance Schema, a clone that outlasts the stall timeout completes", async () => {
   expect(await member.run(1, clone, BOOT_MS)).toMatchObject({ type: "cloned" });
 });
 
-test("one that ends midway is not taken for one that never began: the old data are gone", async () => {
+test("without the Performance Schema, a clone killed after dropping the data counts as failed, not aborted", async () => {
   const end = member.tryRun(1, clone, BOOT_MS);
   // Once it has dropped the data, its session no longer shows the statement.
   let id: number | undefined;
-  await waitUntil("it begins", async () => (id = await copying()) !== undefined);
+  await waitUntil("the clone to start", async () => (id = await copying()) !== undefined);
   await sleep(2_000);
   await member.sql(`KILL QUERY ${id}`);
   expect(await end).toMatchObject({ type: "failed", reason: expect.stringMatching(/^cloning from /) });

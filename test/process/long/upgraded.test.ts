@@ -1,6 +1,6 @@
 /**
- * A cluster that a former release has made gets what new ones have when its agents are renewed; no replica's
- * mysqld is restarted.
+ * Upgrading the agents gives a cluster from an earlier release the current defaults, without restarting any
+ * replica's mysqld.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect } from "../../../agent/mysqld/connect";
@@ -9,7 +9,7 @@ import { PATIENT } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
 import { prepareTable } from "../writers";
 
-/** As that release leaves a mysqld. */
+/** Puts mysqld into the state that the earlier release left it in. */
 const AS_BEFORE = [
   "SET sql_log_bin=0",
   "SET GLOBAL super_read_only=OFF",
@@ -36,7 +36,7 @@ beforeAll(async () => {
   const primary = await cluster.settled();
   await cluster.putIntent({ initialised: true });
   await prepareTable(cluster);
-  // The last that a primary brings.
+  // The primary creates this account last.
   const all = "SELECT name FROM porpoise.account WHERE name = 'system:porpoise'";
   for (const instance of cluster.instances) {
     await waitUntil("its accounts", async () => (await instance.sql(all)).length === 1);
@@ -46,7 +46,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test("agents that are renewed bring it to all members", async () => {
+test("upgraded agents add time zones, procedures, account exemptions and defaults to all members", async () => {
   const primary = await cluster.settled();
   const { term } = await primary.status();
   const replicas = cluster.instances.filter((each) => each !== primary);

@@ -1,6 +1,7 @@
 /**
- * What the growth of volumes counts on, of a real API server with Kubernetes' own controllers: which sizes a
- * claim takes, in whose words it refuses others, and that a pod and its volume outlive their StatefulSet.
+ * Checks the Kubernetes behaviour that volume expansion relies on, with a real API server and controllers:
+ * which sizes a claim accepts, how it reports a rejection, and that a pod and its volume outlive their
+ * StatefulSet.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { membersFrom } from "../../../capabilities/cluster/members/members";
@@ -56,7 +57,7 @@ beforeAll(async () => {
 }, 180_000);
 afterAll(() => api?.stop());
 
-/** The instance's StatefulSet as the controller makes it; without an owner, who would have to exist. */
+/** Applies the controller's StatefulSet without its owner reference, because the owner does not exist. */
 async function applySet(spec: MySQLClusterSpec): Promise<void> {
   const cluster = sample(spec);
   const [kind, group] = ["voter", ""] as const;
@@ -68,13 +69,13 @@ async function applySet(spec: MySQLClusterSpec): Promise<void> {
   };
   const built = statefulSet(input, await kube.get<StatefulSet>(SET));
   const { ownerReferences: _, ...metadata } = built.metadata;
-  // No node, so no pod starts; nor does one need an account's token.
+  // There is no node, so no pod starts or needs a service account token.
   await kube.apply(JSON.parse(JSON.stringify({ ...built, metadata })) as KubeObject);
 }
 
 const claim = async (): Promise<Claim | undefined> => kube.get<Claim>(CLAIM);
 
-/** The storage's part: the claim has so much. */
+/** Sets the claim's capacity as a storage driver would. */
 async function has(storage: string): Promise<void> {
   await kube.patchStatus(CLAIM, { phase: "Bound", accessModes: ["ReadWriteOnce"], capacity: { storage } });
 }
@@ -93,7 +94,7 @@ async function look(spec: MySQLClusterSpec): Promise<Partial<Observed>> {
   return reconcileStorage(context as unknown as Context);
 }
 
-test("a claim grows where its class can, and a size that was refused can be taken back", async () => {
+test("expands a claim and can lower a size that the storage driver rejected", async () => {
   await applySet({ storage: { size: "1Gi", storageClass: "growing" } });
   await waitUntil("the claim", async () => (await claim()) !== undefined, 30_000);
   await has("1Gi");
@@ -108,7 +109,7 @@ test("a claim grows where its class can, and a size that was refused can be take
   await has("2Gi");
 });
 
-test("its pod and its volume outlive the StatefulSet, and belong to the next one", async () => {
+test("a pod and its volume outlive their StatefulSet and are adopted by its replacement", async () => {
   await waitUntil("the pod", async () => (await kube.get(POD)) !== undefined, 30_000);
   const [pod, volume, set] = [await kube.get<Pod>(POD), await claim(), await kube.get<StatefulSet>(SET)];
   const spec = { storage: { size: "2Gi", storageClass: "growing" } };

@@ -1,6 +1,6 @@
 /**
- * Numbers, sizes and durations as people write them, asked of a real API server: taken as they are, or
- * refused in a sentence.
+ * A real API server must either accept common notations for numbers, sizes and durations unchanged, or reject
+ * them with a single message.
  */
 import { dump } from "js-yaml";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -21,7 +21,7 @@ afterAll(async () => {
   await api?.stop();
 });
 
-/** What `kubectl apply` says to this spec, as it stands in a file. */
+/** Applies the YAML spec as a dry run and returns kubectl's output. */
 function apply(spec: string): Promise<string> {
   const head = dump({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata: { name: "shop" } });
   return kubectl(
@@ -45,7 +45,7 @@ test.each([
   ["{ services: { replicas: { maxLag: 5 m } } }", { services: { replicas: { maxLag: "5 m" } } }],
   ["{ readReplicas: [{ name: late, delay: 1h30m }] }", { readReplicas: [{ name: "late", delay: "1h30m" }] }],
   ["{ config: { innodb_buffer_pool_size: 512Mi } }", { config: { innodb_buffer_pool_size: "512Mi" } }],
-])("taken: %s", async (written, stored) => {
+])("accepts %s", async (written, stored) => {
   expect(JSON.parse(await apply(written))).toMatchObject({ spec: stored });
 });
 
@@ -66,7 +66,7 @@ test.each([
     "{ config: { wait_timeout: 7d } }",
     "spec.config.wait_timeout: must be 1 to 31536000; got 7d. Set 604800.",
   ],
-])("one sentence: %s", async (written, says) => {
+])("rejects %s with a single message", async (written, says) => {
   const refused: unknown = await apply(written).then(() => "taken", String);
   expect(refused).toContain(says);
   expect(String(refused).match(/must be/g)).toHaveLength(1);
