@@ -1,6 +1,6 @@
 /**
- * The tables of docs/admission.md end to end: the real API server with the schemas, then with the webhooks,
- * is asked for each line, and answers it word for word. Nothing that is asked is stored.
+ * Checks every message in the tables of docs/admission.md against a real API server, first with only the
+ * schemas and then with the webhooks. These requests are dry runs.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startModule, type Module } from "../../testkit/apiserver/module";
@@ -25,7 +25,7 @@ async function stored(what: string, reply: Promise<Reply>): Promise<void> {
   if (code >= 300 && code !== 409) throw new Error(`${what}: ${code} ${denied.join("\n")}`);
 }
 
-/** The thing with its status, as if it had been there for long. */
+/** Creates a resource with its status, as if it had already been reconciled. */
 async function put(thing: Thing, namespace: string): Promise<void> {
   const here = thing.namespace ?? namespace;
   const create = { method: "POST", path: pathOf(thing, here), body: manifestOf(thing) } as const;
@@ -56,7 +56,7 @@ beforeAll(async () => {
     const body = { apiVersion: "v1", kind: "Namespace", metadata: { name } };
     await stored(name, ask({ method: "POST", path: "/api/v1/namespaces", body }));
   }
-  // Before the webhooks are there: of what they refuse already, something may exist all the same.
+  // Create these before the webhooks start, because a resource that they would reject may already exist.
   for (const one of ALL) for (const thing of one.there ?? []) await put(thing, namespaceOf(one));
 }, 180_000);
 
@@ -67,7 +67,7 @@ afterAll(async () => {
 
 const titled = (cases: readonly Case[]) => cases.map((one) => ({ ...one, one, title: one.says }));
 
-describe("without webhooks, by the schema alone", () => {
+describe("schema validation without webhooks", () => {
   test.each(titled([...BY_SCHEMA, ...BESIDE]))("$title", async ({ one, says }) => {
     const { code, denied } = await answer(one);
     expect(denied, denied.join("\n")).toContain(says);
@@ -96,7 +96,7 @@ describe("with the webhooks", () => {
     expect(warnings, warnings.join("\n")).toContain(says);
   });
 
-  test("an act is signed by who asks for it, whatever it says itself", async () => {
+  test("requested-by is set to the authenticated user, overriding a supplied value", async () => {
     const thing: Thing = {
       kind: "MySQLOperation",
       name: "signed",
@@ -111,35 +111,38 @@ describe("with the webhooks", () => {
     });
   });
 
-  test("nothing of what was asked is there", async () => {
+  test("the dry-run requests created no cluster", async () => {
     const { body } = await ask({ method: "GET", path: "/apis/porpoise.dev/v1/mysqlclusters" });
     const names = (body as { items: { metadata: { name: string } }[] }).items.map((one) => one.metadata.name);
     const before = ALL.flatMap(({ there = [] }) => there).map(({ name }) => name);
     expect(names.filter((name) => !before.includes(name))).toEqual([]);
   });
 
-  // Stored, so these come last.
-  describe("applied twice, a file changes nothing", () => {
+  // These tests store resources, so they run last.
+  describe("applying an example twice changes nothing", () => {
     const asked = async (namespace: string, objects: readonly object[]) => {
       await kubectl(api.kubeconfig, ["create", "namespace", namespace]);
       const input = JSON.stringify({ apiVersion: "v1", kind: "List", items: objects });
       return (...words: string[]) => kubectl(api.kubeconfig, ["-n", namespace, ...words, "-f", "-"], input);
     };
 
-    test.each(EXAMPLES.map((one, at) => ({ ...one, at })))("by kubectl: $name", async ({ objects, at }) => {
-      const run = await asked(`merged-${at}`, objects);
-      await run("apply");
-      const again = (await run("apply")).trim().split("\n");
-      expect(again).toEqual(objects.map(() => expect.stringMatching(/ unchanged$/)));
-    });
+    test.each(EXAMPLES.map((one, at) => ({ ...one, at })))(
+      "with client-side apply: $name",
+      async ({ objects, at }) => {
+        const run = await asked(`merged-${at}`, objects);
+        await run("apply");
+        const again = (await run("apply")).trim().split("\n");
+        expect(again).toEqual(objects.map(() => expect.stringMatching(/ unchanged$/)));
+      },
+    );
 
     test.each(EXAMPLES.map((one, at) => ({ ...one, at })))(
-      "by a GitOps tool: $name",
+      "with server-side apply: $name",
       async ({ objects, at }) => {
         const run = await asked(`owned-${at}`, objects);
         const asTool = ["--server-side", "--field-manager=argocd-controller"];
         await run("apply", ...asTool);
-        // It ends with 1 when there is a difference.
+        // kubectl diff exits with code 1 when there is a difference.
         expect(await run("diff", ...asTool)).toBe("");
       },
     );

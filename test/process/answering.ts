@@ -1,4 +1,4 @@
-/** Who answers behind a proxy. */
+/** Identifies the member that a proxy routes a connection to. */
 import { createConnection, type Connection } from "mysql2/promise";
 import { ACCOUNTS, type Cluster } from "../../testkit/process/cluster";
 import type { Door } from "./knocking";
@@ -16,7 +16,7 @@ export async function memberBehind(cluster: Cluster, connection: Connection): Pr
   return all.find(({ serverUuid }) => serverUuid === id)?.name ?? id;
 }
 
-/** To which member a new connection leads. */
+/** Returns the member that a new connection is routed to. */
 export async function whoAnswers(cluster: Cluster, door: Door): Promise<string> {
   const connection = await connected(door);
   try {

@@ -1,9 +1,9 @@
-/** Statements past replication and read_only, on one connection, as nobody should. */
+/** Writes directly to a replica, bypassing replication and super_read_only. */
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { ACCOUNTS, type Instance } from "../../testkit/process/cluster";
 
-/** `isLogged`: it becomes a transaction that no primary has. */
+/** With `isLogged`, the statement becomes an errant transaction. */
 export async function behindItsBack(
   instance: Pick<Instance, "directory"> | undefined,
   statement: string,

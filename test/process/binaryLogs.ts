@@ -1,4 +1,4 @@
-/** A member's binary logs, read and damaged from outside. */
+/** Reads and corrupts a member's binary log files. */
 import { execFile } from "node:child_process";
 import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -7,13 +7,13 @@ import type { Event } from "../../agent/raft/types";
 import type { Member } from "./mysqld";
 import { program } from "../../testkit/process/mysqlPackage";
 
-/** The file that a member's mysqld wrote to last, as its index names it. */
+/** Returns the last file in the member's binary log index. */
 export async function lastLog(member: Member): Promise<string> {
   const index = await readFile(join(member.directory, "mysql/binlog.index"), "utf8");
   return index.trim().split("\n").at(-1) ?? "";
 }
 
-/** Zeros over the first bytes of a file, or over the last. */
+/** Zeroes the first `bytes` of a file, or the last if `bytes` is negative. */
 export async function overwrite(path: string, bytes: number): Promise<void> {
   const file = await open(path, "r+");
   const { size } = await file.stat();
@@ -21,13 +21,13 @@ export async function overwrite(path: string, bytes: number): Promise<void> {
   await file.close();
 }
 
-/** What `mysqlbinlog` shows of the copy that a `discarded` names. */
+/** Returns the `mysqlbinlog` output for the file that a `discarded` event names. */
 export async function rowsIn(member: Member, told: Event | undefined): Promise<string> {
   const file = /discarded\/[^\s:]+/.exec(told?.type === "discarded" ? told.kept : "")?.[0] ?? "none";
   const [command, ...leading] = program("usr/bin/mysqlbinlog");
   const options = ["--no-defaults", "--verbose", "--base64-output=decode-rows"];
   const args = [...leading, ...options, join(member.directory, file)];
-  // It ends at a damaged transaction, and has printed what comes before.
+  // mysqlbinlog fails at a corrupt transaction, after printing the ones before it.
   return promisify(execFile)(command, args).then(
     ({ stdout }) => stdout,
     (error: { stdout: string; stderr: string }) => `${error.stdout}\n${error.stderr}`,

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { issue } from "../../capabilities/cluster/certificates";
 
-/** Makes `<directory>/{ca.crt,tls.crt,tls.key}`. */
+/** Creates `<directory>/{ca.crt,tls.crt,tls.key}`. */
 export function makeCertificates(directory: string, addresses: readonly string[]): void {
   mkdirSync(directory, { recursive: true });
   const openssl = (...args: string[]): void =>
@@ -29,7 +29,7 @@ export function makeCertificates(directory: string, addresses: readonly string[]
   openssl("x509", "-req", "-in", "tls.csr", ...sign, "-out", "tls.crt");
 }
 
-/** Puts another certificate of the same CA in the place of the one there, for the same addresses. */
+/** Replaces the certificate with a new one from the same CA for the same addresses. */
 export async function renewCertificate(
   directory: string,
   { commonName, forMs = 86_400_000 }: { readonly commonName: string; readonly forMs?: number },
@@ -48,7 +48,7 @@ export async function renewCertificate(
   writeFileSync(join(directory, "tls.key"), key);
 }
 
-/** The name in the certificate that a mysqld shows who connects now. */
+/** Returns the common name of the certificate that mysqld presents to a new connection. */
 export function shownCertificate({ host, port }: { readonly host: string; readonly port: number }): string {
   const ask = ["s_client", "-starttls", "mysql", "-connect", `${host}:${port}`];
   const { stdout } = spawnSync("openssl", ask, { input: "", encoding: "utf8", timeout: 10_000 });

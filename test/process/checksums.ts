@@ -1,4 +1,4 @@
-/** Whether members have the same data (I10), compared while none of them writes. */
+/** Compares the members' data (I10) while none of them is writing. */
 import { waitUntil } from "../../testkit/waits";
 
 type Rows = readonly Record<string, unknown>[];
@@ -9,19 +9,17 @@ export interface SqlServer {
 }
 
 interface Round {
-  /**
-   * What all executed, before and after the sums were taken; undefined when that was not one and the same.
-   */
+  /** The GTID set of all servers before and after the checksums, or undefined if the sets differed. */
   readonly executed: string | undefined;
   readonly sums: readonly Rows[];
 }
 
 /**
- * Each server's checksums of the tables in `app` and `porpoise`, taken while all had executed the same and
- * nothing moved: the leader itself may write at any time (a nudge, a probe, an account), and a replica shows
- * such a row before the leader has committed it (AFTER_SYNC). A difference counts only when a second such
- * round finds the same one.
- * @throws Error when there is no such moment within `limitMs`.
+ * Returns each server's checksums of the tables in `app` and `porpoise`, taken while all servers had the
+ * same, unchanging GTID set. The primary's agent may write at any time (a nudge, a probe, an account), and
+ * with AFTER_SYNC a replica shows such a row before the primary commits it. A difference therefore counts
+ * only if two consecutive rounds find it.
+ * @throws Error if the servers do not become stable within `limitMs`.
  */
 export async function sumsAtRest(servers: readonly SqlServer[], limitMs = 60_000): Promise<readonly Rows[]> {
   let before: Round | undefined;
@@ -34,7 +32,7 @@ export async function sumsAtRest(servers: readonly SqlServer[], limitMs = 60_000
   return now.sums;
 }
 
-/** Whether the round may be judged: all are equal, or they differ as they did in the round before. */
+/** A round is conclusive if all checksums are equal, or differ exactly as in the previous round. */
 export function isVerdict(before: Round, now: Round): boolean {
   if (now.executed === undefined) return false;
   const texts = new Set(now.sums.map((sums) => JSON.stringify(sums)));
@@ -48,7 +46,7 @@ async function round(servers: readonly SqlServer[]): Promise<Round> {
   return { executed: all.size === 1 ? before[0] : undefined, sums };
 }
 
-/** The server's text of its GTID set; the same set has the same text. */
+/** Returns gtid_executed without whitespace, so that equal sets have equal text. */
 export async function executed(server: SqlServer): Promise<string> {
   const [row] = await server.sql("SELECT @@global.gtid_executed e");
   return String(row?.["e"]).replace(/\s/g, "");

@@ -1,7 +1,7 @@
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { Instance } from "../../testkit/process/cluster";
 
-/** Which key of the user's has closed a member's keyring, as the controller alone is told. */
+/** Identifies the user key that seals a member's keyring. The agent reports this only to the controller. */
 export async function closedBy(instance: Instance): Promise<string | undefined> {
   const { body } = await instance.ask("GET", "/v1/status");
   return (JSON.parse(body) as MemberStatus).keyring?.closedBy;

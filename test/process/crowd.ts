@@ -1,4 +1,4 @@
-/** Clients at every door of a proxy, who stay connected, and on which members they are. */
+/** Keeps clients connected to every port of a proxy and tracks which members they reach. */
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
 import { FURTHER_DOORS, PROXY_PORTS } from "../../api/wire/proxy";
 import { ACCOUNTS } from "../../testkit/process/cluster";
@@ -12,12 +12,12 @@ export const doorsOf = (type: keyof typeof FURTHER_DOORS): readonly DoorName[] =
 ];
 
 const { username: user, password, database } = ACCOUNTS.app;
-/** Longer than a proxy lets its clients wait, and than its checks need for a member that is lost. */
+/** Longer than a proxy queues its clients, and longer than it takes to detect a lost member. */
 const ANSWER_MS = 20_000;
-/** Logins at a time: more are the same work, and each takes longer. */
+/** More concurrent logins would only make each one slower. */
 const AT_ONCE = 20;
 
-/** As the application. At port 3308 the proxy asks for the password, and gets it only encrypted. */
+/** Connects as the application. On port 3308 the proxy needs the password, which is sent only over TLS. */
 export async function enter(host: string, door: DoorName): Promise<Connection> {
   const place = { host, port: PROXY_PORTS[door] };
   const connection = await createConnection({
@@ -30,15 +30,17 @@ export async function enter(host: string, door: DoorName): Promise<Connection> {
 }
 
 export interface Behind {
-  /** Its server's. */
+  /** The server UUID. */
   readonly uuid: string;
-  /** It is open to clients, and takes no writes. A primary is closed before it takes none. */
+  /**
+   * True if the server is online and read-only. A demoted primary goes offline before it becomes read-only.
+   */
   readonly isReplica: boolean;
 }
 
 const WHO = "SELECT @@server_uuid uuid, @@global.super_read_only AND NOT @@global.offline_mode replica";
 
-/** Who answers this connection; at port 3308, who would take its writes. @throws when nobody does */
+/** Identifies the server behind a connection, or on port 3308 its write target. Throws if none responds. */
 export async function behind(connection: Connection, door: DoorName): Promise<Behind> {
   const ask = (sql: string) => connection.query<RowDataPacket[]>({ sql, timeout: ANSWER_MS });
   if (door === "split") await ask("START TRANSACTION");
@@ -47,12 +49,12 @@ export async function behind(connection: Connection, door: DoorName): Promise<Be
   return { uuid: String(row?.["uuid"]), isReplica: Number(row?.["replica"]) === 1 };
 }
 
-/** Of one door: how many connections each server has, by its UUID, and how many are CUT or HANG. */
+/** One port's connection counts by server UUID, CONNECTION_CLOSED or CONNECTION_HUNG. */
 export type Count = Readonly<Record<string, number>>;
 export type Counts = Readonly<Partial<Record<DoorName, Count>>>;
 export const [CUT, HANG] = ["cut", "hang"];
 
-/** What must not be while this server is the primary. Whoever reads may do so on any that answers. Pure. */
+/** Describes hung connections and writers that are not on the primary. Readers may be on any server. */
 export function wrongIn(counts: Counts, primary: string): string[] {
   return Object.entries(counts).flatMap(([door, count]) =>
     Object.entries(count).flatMap(([where, n]) => {
@@ -65,11 +67,11 @@ export function wrongIn(counts: Counts, primary: string): string[] {
 }
 
 export class Crowd {
-  /** What those were told who failed in the last count. */
+  /** The errors of the connections that failed during the last count. */
   readonly errors = new Set<string>();
   private readonly open: ReadonlyMap<DoorName, Set<Connection>>;
 
-  /** `size`: at each door. */
+  /** `size` is the number of connections per port. */
   constructor(
     private readonly host: string,
     doors: readonly DoorName[],
@@ -78,7 +80,7 @@ export class Crowd {
     this.open = new Map(doors.map((door) => [door, new Set()]));
   }
 
-  /** Whoever was cut connects again, once. @throws when one is refused */
+  /** Replaces closed connections, without retrying. Throws if a login fails. */
   async fill(): Promise<void> {
     for (const [door, all] of this.open)
       while (all.size < this.size) {
@@ -87,7 +89,7 @@ export class Crowd {
       }
   }
 
-  /** Asks through each connection. One that fails is given up. */
+  /** Queries every connection and discards those that fail. */
   async count(): Promise<Counts> {
     this.errors.clear();
     const counts: Partial<Record<DoorName, Count>> = {};

@@ -1,6 +1,6 @@
 /**
- * The controller's part of a restore in place: a closed cluster goes on with the data that lie beside those
- * of one member.
+ * Acts as the controller in an in-place restore: stops the cluster and restarts it on the data staged on one
+ * member.
  */
 import { expect } from "vitest";
 import type { RestoreRequest } from "../../api/wire/restore";
@@ -12,7 +12,7 @@ export class DataExchange {
 
   constructor(
     private readonly cluster: Cluster,
-    /** On whose volume the data lie. */
+    /** The instance whose volume holds the staged data. */
     private readonly chosen: Instance,
   ) {}
 
@@ -21,12 +21,12 @@ export class DataExchange {
     return { status, answer: JSON.parse(body) };
   }
 
-  /** Orders it, once all members know that nobody may lead, and nobody does. @returns the new cluster's id */
+  /** Stops the cluster, waits until it has no primary and requests the swap. Returns the new cluster ID. */
   async order(take: "prepared" | "former"): Promise<string> {
     this.next += 1;
     const clusterId = `7d3c1a52-0000-4000-8000-0000000001${String(this.next).padStart(2, "0")}`;
     await this.cluster.putIntent({ stopped: true });
-    await waitUntil("every member is closed", async () => {
+    await waitUntil("every member to stop accepting writes", async () => {
       const all = await Promise.all(this.cluster.instances.map((each) => each.status()));
       return all.every(({ closed, role }) => closed === true && role !== "primary");
     });
@@ -35,11 +35,11 @@ export class DataExchange {
     return clusterId;
   }
 
-  /** The chosen member leads the new cluster; then all others hear of it, and copy from it. */
+  /** Waits for the chosen member to become the new cluster's primary, then has the others clone it. */
   async adopted(clusterId: string): Promise<void> {
     const { cluster, chosen } = this;
     await waitUntil(
-      "the new cluster opens",
+      "the restored cluster to accept writes",
       async () => {
         const status = await chosen.status().catch(() => undefined);
         return status?.clusterId === clusterId && status.role === "primary" && status.ready;

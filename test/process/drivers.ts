@@ -1,6 +1,6 @@
 /**
- * The programs of docs/drivers.md, as they stand there, and those of two more libraries. Each writes numbered
- * rows, and tells each that it was told OK for.
+ * Runs the unmodified examples from docs/drivers.md and clients for two more libraries. Each writes numbered
+ * rows and prints those that were acknowledged.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -20,15 +20,14 @@ const PACKAGES = [
 ];
 const JAVA = "/usr/lib/jvm/default-java/bin";
 const [CONNECTOR, MARIADB] = ["9.7.0", "4.0.0"];
-/** For a program to compile, and to connect: eight at once. */
+/** Long enough for eight programs to compile and connect concurrently. */
 const START_MS = 180_000;
 
-/** What they write to. */
 export const TABLES = [
   "CREATE TABLE IF NOT EXISTS app.orders (id VARCHAR(40) PRIMARY KEY)",
   "CREATE TABLE IF NOT EXISTS app.written (driver VARCHAR(20), n INT, PRIMARY KEY (driver, n))",
 ];
-/** Each row as "driver number". */
+/** Selects each row as "<driver> <number>". */
 export const ROWS = "SELECT id FROM app.orders UNION ALL SELECT CONCAT(driver, ' ', n) FROM app.written";
 
 interface Line {
@@ -38,13 +37,15 @@ interface Line {
   readonly cipher?: string;
 }
 
-/** One of the programs. */
+/** One running client program. */
 export class Writer {
   readonly lines: Line[] = [];
   private rest = "";
   private complaints = "";
 
-  /** @param pauseMs of one that saves the ids that it is given; the others choose their own */
+  /**
+   * @param pauseMs The pause between IDs sent to stdin. Undefined for a program that generates its own IDs.
+   */
   constructor(
     readonly name: string,
     private readonly child: ChildProcess,
@@ -52,7 +53,7 @@ export class Writer {
   ) {
     child.stdout?.setEncoding("utf8").on("data", (text: string) => this.read(text));
     child.stderr?.setEncoding("utf8").on("data", (text: string) => (this.complaints += text));
-    child.stdin?.on("error", () => undefined); // It has ended: `gaveUp` tells why.
+    child.stdin?.on("error", () => undefined); // `gaveUp` reports why the program exited.
     this.give(1);
   }
 
@@ -64,7 +65,7 @@ export class Writer {
     return this.lines.flatMap(({ n }) => n ?? []);
   }
 
-  /** Its last words, when it has ended by itself. */
+  /** The end of the program's error output, if it has exited unexpectedly. */
   get gaveUp(): string | undefined {
     return this.child.exitCode === null
       ? undefined
@@ -83,7 +84,7 @@ export class Writer {
     for (const line of lines) {
       const n = Number(/^saved \S+ (\d+)$/.exec(line)?.[1]);
       if (Number.isNaN(n)) {
-        this.complaints += `${line}\n`; // PHP tells errors there, too.
+        this.complaints += `${line}\n`; // PHP also prints errors to stdout.
         continue;
       }
       this.lines.push({ at: Date.now(), n });
@@ -92,7 +93,7 @@ export class Writer {
   }
 }
 
-/** The code below a heading of the page. */
+/** Returns the code block under a heading in docs/drivers.md. */
 function snippet(heading: string, language: string): string {
   const page = readFileSync(join(ROOT, "docs/drivers.md"), "utf8");
   const section = page.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
@@ -101,37 +102,37 @@ function snippet(heading: string, language: string): string {
   return found;
 }
 
-/** For those that run on this machine, in their folder. */
+/** Makes the CA path relative, for programs that run outside the chroot. */
 const withCa = (code: string): string => code.replaceAll("/etc/shop/ca.crt", "shop/ca.crt");
 
 export interface StartOptions {
-  /** Further ones of the same address. */
+  /** Additional host names for the same address. */
   readonly hosts?: readonly string[];
-  /** Before each writer's name: others write to the same tables. */
+  /** A prefix for the writers' names, because other runs write to the same tables. */
   readonly prefix?: string;
-  /** Between two rows of one writer. */
+  /** The pause between two rows of one writer. */
   readonly pauseMs?: number;
 }
 
 export class Drivers {
   readonly writers: Writer[] = [];
-  /** Below the checkout, where mysql2 is found. */
+  /** Inside the checkout, so that Node.js can resolve mysql2. */
   private readonly folder: string;
 
   private constructor(
-    /** A root file system of Debian's, which all runs share. */
+    /** A Debian root file system that all runs share. */
     private readonly root: string,
     name: string,
   ) {
     this.folder = join(ROOT, "out", name);
   }
 
-  /** `name`: of their folder in out/. Needs the network the first time. */
+  /** `name` is the working directory under out/. The first call needs network access. */
   static async of(name: string): Promise<Drivers> {
     return new Drivers(await rootOf("drivers", PACKAGES), name);
   }
 
-  /** Fetches and compiles. Needs the network. */
+  /** Downloads the drivers and compiles the programs. Needs network access. */
   async prepare(): Promise<void> {
     const { root, folder } = this;
     const own = (name: string): string => join(folder, name);
@@ -155,7 +156,7 @@ export class Drivers {
     await run("go", ["build", "-buildvcs=false", "-o", "written", "."], options);
   }
 
-  /** Starts all, and waits for the first row of each. */
+  /** Starts all programs and waits for each one's first row. */
   async start(login: Login, { hosts = [], prefix = "", pauseMs = 200 }: StartOptions = {}): Promise<void> {
     const { ip, host, port, username, password, database, ca } = login;
     writeFileSync(join(this.folder, "hosts"), `127.0.0.1 localhost\n${[ip, host, ...hosts].join(" ")}\n`);
@@ -175,7 +176,7 @@ export class Drivers {
     await this.goOn(1, START_MS);
   }
 
-  /** Waits until each has written so many more rows. @throws when one gives up, or stands still */
+  /** Waits until each program has written `more` further rows. Throws if one exits or stalls. */
   async goOn(more: number, limitMs?: number): Promise<void> {
     const until = this.writers.map(({ written }) => written.length + more);
     for (const [at, writer] of this.writers.entries()) {
@@ -185,12 +186,12 @@ export class Drivers {
     }
   }
 
-  /** Every row that one of them was told OK for, as ROWS has it. */
+  /** Lists every acknowledged row in the format of SELECT_DRIVER_ROWS. */
   acknowledged(): string[] {
     return this.writers.flatMap(({ name, written }) => written.map((n) => `${name} ${n}`));
   }
 
-  /** Runs a program of Java's to its end. */
+  /** Runs a JDK tool to completion. */
   java([program = "", ...words]: readonly string[]): Promise<string> {
     return run("unshare", this.inRoot(`${JAVA}/${program}`, ...words));
   }
@@ -199,10 +200,10 @@ export class Drivers {
     for (const writer of this.writers) writer.stop();
   }
 
-  /** Words for `unshare`, by the writers' names. Java has MariaDB's driver, which Debian has, or MySQL's. */
+  /** Returns the `unshare` arguments by writer name. Java runs with both the MariaDB and the MySQL driver. */
   private commands(): Readonly<Record<string, string[]>> {
     const pool = ["HikariCP", "slf4j-api"].map((name) => `/usr/share/java/${name}.jar`);
-    // They write a few rows a second: compiling well would take the members' processor.
+    // The programs write only a few rows per second, so full JIT compilation would just take CPU from mysqld.
     const save = (jars: string): string[] =>
       this.inRoot(
         `${JAVA}/java`,
@@ -224,7 +225,7 @@ export class Drivers {
     };
   }
 
-  /** With this run's own files in it; Java looks for itself in /proc. */
+  /** Runs in the chroot with this run's files mounted. Java needs /proc to locate itself. */
   private inRoot(...command: readonly string[]): string[] {
     const shown = { "/proc": "proc", "$1/tmp": "tmp", "$1/shop": "etc/shop", "$1/hosts": "etc/hosts" };
     const mounts = Object.entries(shown).map(([from, to]) => `mount --bind "${from}" "$0/${to}"`);
@@ -232,7 +233,7 @@ export class Drivers {
     return ["--mount", "sh", "-c", entered, this.root, this.folder, ...command];
   }
 
-  /** On this machine, where the Service's name is made known to this one program. */
+  /** Runs on the host, with a private hosts file that resolves the Service name. */
   private here(...command: readonly string[]): string[] {
     const known = 'mount --bind "$0" /etc/hosts && exec "$@"';
     return ["--mount", "sh", "-c", known, join(this.folder, "hosts"), ...command];

@@ -40,7 +40,7 @@ const COLUMNS: Readonly<Record<string, readonly [first: string, second: string]>
 const all = Object.entries(COLUMNS).map(([type, values], at) => ({ name: `c${at}`, type, values }));
 const row = (id: number, of: 0 | 1): string => `(${id}, ${all.map(({ values }) => values[of]).join(", ")})`;
 
-/** In the database of the session. */
+/** Creates and fills the tables in the session's default database. */
 export const TABLES: readonly string[] = [
   `CREATE TABLE types (id INT PRIMARY KEY, ${all.map(({ name, type }) => `${name} ${type} NULL`).join(", ")})`,
   `INSERT INTO types VALUES ${row(1, 0)}, ${row(2, 1)}, ${row(3, 0)}`,
@@ -57,7 +57,7 @@ export const TABLES: readonly string[] = [
   "INSERT INTO children VALUES (1, 1), (2, 1), (3, 2)",
 ];
 
-/** Each is one transaction. */
+/** Each statement is one transaction. */
 export const CHANGES: readonly string[] = [
   `UPDATE types SET ${all.map(({ name, values }) => `${name} = ${values[1]}`).join(", ")} WHERE id IN (1, 4)`,
   "DELETE FROM types WHERE id IN (2, 3)",
@@ -65,7 +65,7 @@ export const CHANGES: readonly string[] = [
   "UPDATE types SET id = id + 10",
   "DELETE FROM keyless WHERE n = 1 LIMIT 1",
   "UPDATE keyless SET n = 7",
-  // Only in the opposite order can this be taken back.
+  // These row changes can be undone only in reverse order.
   "UPDATE ranks SET place = place + 1 ORDER BY place DESC",
   "REPLACE INTO ranks (place) VALUES (2)",
   "UPDATE parts SET id = id + 4",
@@ -73,7 +73,7 @@ export const CHANGES: readonly string[] = [
   "INSERT INTO children VALUES (4, 4)",
 ];
 
-/** Foreign keys carry them on. */
+/** Changes that cascade through foreign keys. */
 export const CASCADING: readonly string[] = [
   "DELETE FROM parents WHERE id = 1",
   "UPDATE parents SET id = 9 WHERE id = 2",

@@ -1,6 +1,6 @@
 /**
- * What must never tell a client OK, and what must kill a mysqld: protocol.md, Fencing. Its rest:
- * long/semisync.test.ts.
+ * Tests when a client must never receive OK and when mysqld must be killed (protocol.md, Fencing). The
+ * remaining cases are in test/process/long/semisync.test.ts.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { CLUSTER, Lab, SECRETS, type Member } from "./mysqld";
@@ -18,7 +18,7 @@ beforeEach(async () => {
 }, 300_000);
 afterEach(() => lab.close());
 
-test("I2: a fence with waiters, root among them, cuts all clients without an OK and kills mysqld", async () => {
+test("I2: fencing with waiting commits disconnects all clients, including root, without an OK and kills mysqld", async () => {
   const clients = [
     await a.connect(SECRETS.app),
     await a.connect(SECRETS.app),
@@ -34,14 +34,14 @@ test("I2: a fence with waiters, root among them, cuts all clients without an OK 
   await a.exited(from);
 });
 
-test("a fence without waiters keeps mysqld, closed; it can follow then", async () => {
+test("fencing without waiting commits keeps mysqld running, and it can then replicate", async () => {
   const root = await a.connect(SECRETS.root, true);
   const fenced = await a.run(2, { verb: "fence" });
   expect(fenced, a.logged.at(-1)).toEqual({ type: "fenced", term: 2, killed: false });
   await expect(root.query("SELECT 1")).rejects.toThrow();
   expect(await a.sql("SELECT @@super_read_only r, @@offline_mode o")).toEqual([{ r: 1, o: 1 }]);
   expect(await a.run(2, { verb: "fence" })).toEqual({ type: "fenced", term: 2, killed: false });
-  // Its semi-sync goes off before it applies anything: its applier would wait for acknowledgements.
+  // Source-side semi-sync must be disabled first, or the applier would wait for acknowledgements.
   const stopped = await b.run(2, { verb: "stopReceiver" });
   await b.run(2, { verb: "drain" });
   await b.run(2, { verb: "arm", k: 1 });
@@ -53,9 +53,9 @@ test("a fence without waiters keeps mysqld, closed; it can follow then", async (
   expect(row).toEqual([{ r: 1, s: 0 }]);
 });
 
-test("I5: semi-sync switched off on an open leader is the end of its mysqld", async () => {
+test("I5: mysqld is killed when semi-sync is disabled on a writable primary", async () => {
   const from = a.events.length;
-  // The killer may be quicker than the answer.
+  // mysqld may be killed before it responds.
   await a.sql("SET GLOBAL rpl_semi_sync_source_enabled=OFF").catch(() => undefined);
   await a.exited(from);
   expect(a.logged.join("\n")).toMatch(/semi-sync went off/);

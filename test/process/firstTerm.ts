@@ -1,16 +1,16 @@
-/** The first term of some mysqlds, verb by verb: most tests begin with it. */
+/** Drives lab members through their first term, which is the starting point of most tests. */
 import type { Verb } from "../../agent/raft/types";
 import { BOOT_MS, CLUSTER, type Member } from "./mysqld";
 import { waitUntil } from "../../testkit/waits";
 
-/** Of root, the application, links, replication and the agents. */
+/** The root, application, link, replication and system accounts. */
 const ACCOUNTS = 5;
 
 export type Follow = Extract<Verb, { verb: "follow" }>;
 
 /**
- * Starts all; `leader` opens with one acknowledgement needed, and has made its accounts. @returns the
- * `follow` of the followers
+ * Starts all members, promotes `leader` with one required acknowledgement and waits for its accounts. Returns
+ * the `follow` action that the followers ran.
  */
 export async function firstTerm(leader: Member, followers: readonly Member[]): Promise<Follow> {
   await Promise.all([leader, ...followers].map((member) => member.run(0, { verb: "startMysqld" }, BOOT_MS)));

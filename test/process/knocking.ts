@@ -1,6 +1,5 @@
 /**
- * Writers on a cluster of processes: each has a connection, commits one row after the other, and comes again
- * as soon as it is cut.
+ * Writers that each commit one row after another on their own connection and reconnect as soon as it closes.
  */
 import { connect as connectTcp, type Socket } from "node:net";
 import { createConnection, type Connection } from "mysql2/promise";
@@ -10,23 +9,22 @@ import { sleep, waitUntil } from "../../testkit/waits";
 export interface Door {
   readonly host: string;
   readonly port: number;
-  /** Absent = not encrypted. */
+  /** Omit for an unencrypted connection. */
   readonly ssl?: { readonly rejectUnauthorized: boolean };
 }
 
-/** What they write to. */
 export const TABLE = "CREATE TABLE IF NOT EXISTS app.knocks (id BIGINT AUTO_INCREMENT PRIMARY KEY)";
 
 export interface Knocked {
-  /** The longest time in which nobody's commit was acknowledged. */
+  /** The longest period without an acknowledged commit. */
   readonly gapMs: number;
-  /** New connections that led to a member which takes no writes. */
+  /** The number of new connections that were routed to a read-only or offline member. */
   readonly misled: number;
   readonly errors: Readonly<Record<string, number>>;
 }
 
 const WRITERS = 4;
-/** Replicas on a machine with other work have to keep up. */
+/** Pausing between commits lets replicas keep up on a busy machine. */
 const THINK_MS = 50;
 const AGAIN_MS = 5;
 const { username: user, password, database } = ACCOUNTS.app;
@@ -45,7 +43,6 @@ export class Knocking {
 
   begun = (): Promise<void> => this.written(20);
 
-  /** So many more commits. */
   async written(more: number): Promise<void> {
     const until = this.times.length + more;
     await waitUntil(`${more} commits`, async () => this.times.length >= until, 120_000);
@@ -86,7 +83,7 @@ export class Knocking {
       }
     } catch (error) {
       this.note(error);
-      // The first word of a new connection: it was led to a member that does not lead.
+      // If the first statement fails in this way, the connection was not routed to the primary.
       if (commits === 0 && MISLED.test(codeOf(error))) this.misled += 1;
     } finally {
       connection.destroy();
@@ -99,7 +96,7 @@ export class Knocking {
     return undefined;
   }
 
-  /** A connection whose first line says whose it is (PROXY protocol 1). */
+  /** Opens a socket and sends a PROXY protocol version 1 header. */
   static announced({ host, port }: Door): Promise<Socket> {
     return new Promise((resolve, reject) => {
       const socket = connectTcp(port, host, () => {

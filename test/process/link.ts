@@ -1,10 +1,10 @@
-/** A relay with a limited number of bytes a second. */
+/** A relay with limited bandwidth. */
 import type { Socket } from "node:net";
 import { Transform } from "node:stream";
 import { Relay, type RelayOptions } from "./relay";
 
 export class Link extends Relay {
-  /** What comes back from the far end, a second; 0: nothing any more, though the connection stands. */
+  /** The rate limit for responses. At 0, the connection stays open but delivers nothing. */
   bytesPerSecond = Infinity;
 
   static open(options: RelayOptions): Promise<Link> {
@@ -17,7 +17,7 @@ export class Link extends Relay {
 
   private slow(): Transform {
     const pass = (chunk: Buffer, done: (error: null, chunk: Buffer) => void): void => {
-      // Looked at again and again: it may heal.
+      // Keep polling, because the test may restore the link.
       if (this.bytesPerSecond === 0) setTimeout(() => pass(chunk, done), 20);
       else setTimeout(() => done(null, chunk), (1_000 * chunk.length) / this.bytesPerSecond);
     };

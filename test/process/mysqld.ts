@@ -1,6 +1,6 @@
 /**
- * Members for tests: a real supervisor with a real mysqld, and the agent's port to it in the test itself. A
- * test runs the verbs as the core would.
+ * Test members with a real supervisor and mysqld. The agent's MySQL layer runs in the test process, and the
+ * test starts actions as the Raft core would.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -18,9 +18,9 @@ import { SMALL } from "../../testkit/process/options";
 import { mysqlPackage } from "../../testkit/process/mysqlPackage";
 import { fromTemplate } from "../../testkit/process/template";
 
-/** Limits of a fence: a slow machine is no reason to kill mysqld. */
+/** Long fencing timeouts, so that a slow machine does not get mysqld killed. */
 export const PATIENT_FENCE = { fenceMs: 20_000, readOnlyMs: 20_000 };
-/** A start on a loaded machine. */
+/** Long enough for mysqld to start on a busy machine. */
 export const BOOT_MS = 120_000;
 const REPOSITORY = join(__dirname, "..", "..");
 export const CLUSTER = "c1c1c1c1-0000-4000-8000-000000000001";
@@ -33,17 +33,17 @@ export const SECRETS = {
 export interface MemberOptions {
   readonly limits?: Partial<Limits>;
   readonly graceMs?: number;
-  /** The supervisor's agent; by default one that only sleeps, since the test is the agent. */
+  /** The agent command for the supervisor. Defaults to `sleep`, because the test acts as the agent. */
   readonly agent?: readonly string[];
   readonly userConfig?: string;
 }
 
-/** A directory of members, removed at the end. */
+/** A set of members in a temporary directory. */
 export class Lab {
   private readonly members = new Map<string, Member>();
-  /** Other addresses for members, from the next `follow` on. */
+  /** Address overrides by member ID, which apply from the next `follow` action. */
   readonly detours = new Map<string, { readonly host: string; readonly port: number }>();
-  /** The addresses at which agents last heard members, by id. */
+  /** The last observed address of each member, by ID. */
   readonly heardAddresses = new Map<string, string>();
   private readonly install = mysqlPackage();
   private constructor(
@@ -51,7 +51,7 @@ export class Lab {
     private readonly isEncrypted: boolean,
   ) {}
 
-  /** `encryptionKey`: of the user; then the data of all members are encrypted. */
+  /** With `encryptionKey`, all members encrypt their data. */
   static async open({ encryptionKey }: { readonly encryptionKey?: string } = {}): Promise<Lab> {
     const lab = new Lab(await mkdtemp(join(tmpdir(), "porpoise-")), encryptionKey !== undefined);
     await mkdir(join(lab.directory, "keyring"));
@@ -63,7 +63,7 @@ export class Lab {
     return lab;
   }
 
-  /** Member number 1, 2 or 3. Its mysqld does not run yet. */
+  /** Creates member 1, 2 or 3 without starting its mysqld. */
   async member(number: number, options: MemberOptions = {}): Promise<Member> {
     const member = await Member.create(this, number, options);
     this.members.set(member.id, member);
@@ -135,7 +135,7 @@ export class Member {
   readonly events: Event[] = [];
   readonly logged: string[] = [];
   secrets: Secrets = SECRETS;
-  /** false = the others' agents are of a former release. */
+  /** Set to false to simulate peers that run an earlier release. */
   othersReadScrypt = true;
   mysql!: Mysql;
   store!: Store;
@@ -162,19 +162,19 @@ export class Member {
     return member;
   }
 
-  /** On a fresh data directory from the cache. */
+  /** Copies a freshly initialised data directory from the cache. */
   async fromTemplate(): Promise<this> {
     await fromTemplate(this.options.paths.datadir, this.secrets, mysqlPackage());
     return this;
   }
 
-  /** From now on its pod has these. */
+  /** Simulates a change to the pod's mounted Secrets. */
   has(secrets: Secrets): this {
     this.secrets = secrets;
     return this;
   }
 
-  /** Connects a new port, as an agent does that was restarted. */
+  /** Creates a new MySQL layer, as a restarted agent does. */
   async attach(): Promise<void> {
     this.mysql = createMysql(this.options);
     this.mysql.listen((event) => void this.events.push(event));
@@ -205,7 +205,7 @@ export class Member {
     await waitUntil("the supervisor", () => this.logged.some((line) => line.includes("agent started")));
   }
 
-  /** Starts the verb and waits for its end. @throws Error with the log when it fails or takes too long. */
+  /** Runs an action to completion. Throws with the recent log if it fails or times out. */
   async run(term: Term, verb: Verb, limitMs = 60_000): Promise<Ended> {
     const end = await this.tryRun(term, verb, limitMs);
     if (end.type === "failed")
@@ -213,7 +213,7 @@ export class Member {
     return end;
   }
 
-  /** The same, where failing is an answer. */
+  /** Like `run`, but returns a failure instead of throwing. */
   async tryRun(term: Term, verb: Verb, limitMs = 60_000): Promise<Ended> {
     const ends = ENDS[verb.verb];
     const is = (event: Event): event is Ended =>
@@ -224,7 +224,7 @@ export class Member {
     return this.event(verb.verb, is, { from, limitMs });
   }
 
-  /** The first event of that kind after `from` (default: from now on). */
+  /** Waits for the first matching event from index `from`, which defaults to the next event. */
   async event<T extends Event>(
     name: string,
     is: (event: Event) => event is T,
@@ -258,7 +258,7 @@ export class Member {
     return connection;
   }
 
-  /** One statement as the agent's own account. */
+  /** Runs one statement as the system account. */
   sql(statement: string): Promise<Record<string, unknown>[]> {
     const { username: user, password } = SECRETS.system;
     return query({ socketPath: this.options.paths.socket, user, password }, statement);

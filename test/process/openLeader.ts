@@ -1,7 +1,4 @@
-/**
- * A leader open to clients, and one replica whose acknowledgement every commit needs: for tests of fencing
- * and semi-sync.
- */
+/** A writable primary and one replica that must acknowledge every commit, for fencing and semi-sync tests. */
 import type { Connection } from "mysql2/promise";
 import type { Lab, Member } from "./mysqld";
 import { waitUntil } from "../../testkit/waits";
@@ -10,13 +7,13 @@ import { firstTerm, type Follow } from "./firstTerm";
 export interface OpenLeader {
   readonly leader: Member;
   readonly replica: Member;
-  /** What the replica was told: it acknowledges. */
+  /** The `follow` action that the replica ran, with acknowledgements enabled. */
   readonly toFollow: Follow;
 }
 
-/** Starts both in an empty lab; there is a table `app.t (id)`. */
+/** Starts both members in an empty lab and creates the table `app.t (id)`. */
 export async function openLeader(lab: Lab): Promise<OpenLeader> {
-  // A slow machine is to be no reason to kill it; and without a probe only a nudge frees a commit.
+  // A slow machine must not get mysqld killed. Without the write probe, only a nudge releases a commit.
   const limits = { fenceMs: 20_000, readOnlyMs: 20_000, stalledMs: 1_500, probeMs: 600_000 };
   const leader = await (await lab.member(1, { graceMs: 600_000, limits })).fromTemplate();
   const replica = await (await lab.member(2)).fromTemplate();
@@ -27,13 +24,13 @@ export async function openLeader(lab: Lab): Promise<OpenLeader> {
 }
 
 export interface Waiters {
-  /** The answer of each client. */
+  /** The result of each client's commit: "OK" or "error". */
   readonly answers: readonly string[];
-  /** Resolves when all have one. */
+  /** Resolves when every client has a result. */
   readonly done: Promise<unknown>;
 }
 
-/** Resolves when a commit of each client waits for an acknowledgement that does not come. */
+/** Stops the replica's receiver and resolves once each client has a commit waiting for acknowledgement. */
 export async function waiters({ leader, replica }: OpenLeader, clients: Connection[]): Promise<Waiters> {
   await replica.run(1, { verb: "stopReceiver" });
   const answers: string[] = [];

@@ -1,4 +1,4 @@
-/** A MySQL of somebody else's on loopback, with TLS and as it comes: without GTIDs. */
+/** An external MySQL server on loopback, with TLS and otherwise default settings, so without GTIDs. */
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -12,7 +12,7 @@ import { waitUntil } from "../../testkit/waits";
 import { bring57 } from "../dumps/older";
 import { mariadb, rootDirectory } from "../dumps/servers";
 
-/** What to execute, and the options that name its files. */
+/** Returns the server command and its path options. */
 async function programOf(
   series: string,
 ): Promise<{ readonly command: string[]; readonly options: string[] }> {
@@ -39,7 +39,7 @@ async function programOf(
   return { command: [...loader, join(home, "bin/mysqld")], options: [`--basedir=${home}`] };
 }
 
-/** By a script, which runs in its own root directory alone. */
+/** Initialises the data directory with MariaDB's script, which works only inside its chroot. */
 async function installMariadb(datadir: string): Promise<void> {
   const root = await rootDirectory("bookworm");
   const folder = await mkdtemp(join(root, "tmp/data-"));
@@ -97,7 +97,7 @@ export class OutsideMysql {
     return join(this.directory, "ca.crt");
   }
 
-  /** Nobody has a password. */
+  /** Connects through the socket, without a password. */
   async connect(user = "root"): Promise<Connection> {
     const connection = await createConnection({
       socketPath: join(this.directory, "s"),

@@ -1,6 +1,6 @@
 /**
- * A plain mysqld with a past: its data as a backup in a store, and its binary logs as pieces of an archive,
- * cut where the test wants it.
+ * A plain mysqld for building a recovery history. Its data can be stored as a backup, and its binary logs as
+ * archive segments of a chosen size.
  */
 import { createReadStream } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
@@ -32,7 +32,7 @@ export class PastServer {
     private readonly options: Options,
   ) {}
 
-  /** On an empty data directory, which then begins as a cluster's does, or on one that is there. */
+  /** Starts mysqld. A missing data directory is first initialised like a cluster's. */
   async start(): Promise<this> {
     const isThere = await readdir(this.datadir).then(
       () => true,
@@ -69,7 +69,7 @@ export class PastServer {
     await this.server?.kill();
   }
 
-  /** All that is in its binary logs, with the file. */
+  /** Lists every transaction in the binary logs, with its file. */
   async transactions(): Promise<readonly Logged[]> {
     const found: Logged[] = [];
     for (const name of (await readdir(this.datadir)).filter((one) => /^binlog\.\d+$/.test(one)).sort()) {
@@ -91,7 +91,7 @@ export interface Shelf {
   readonly key?: Buffer;
 }
 
-/** The data of a server that has stopped, as a backup that ended now. */
+/** Stores a stopped server's data as a backup that has just finished. */
 export async function shelve(
   { store, clusterId, key }: Shelf,
   datadir: string,
@@ -121,7 +121,7 @@ export async function shelve(
   return path;
 }
 
-/** Archives what is new in the logs of the server that leads, in pieces of so many transactions. */
+/** Archives the transactions that are not in `known`, in segments of `size` transactions. */
 export async function archiveLogs(
   shelf: Shelf,
   server: PastServer,
@@ -154,7 +154,7 @@ export async function archiveLogs(
   return before;
 }
 
-/** The head of the file, then some of its transactions. */
+/** Yields the file's header, followed by the given byte range. */
 async function* partOf(file: string, from: number, to: number): AsyncGenerator<Buffer> {
   let head = from;
   for await (const { offset } of transactionsOf(createReadStream(file) as AsyncIterable<Buffer>)) {
