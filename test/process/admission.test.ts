@@ -40,7 +40,7 @@ async function answer(one: Case): Promise<Reply> {
   const { create, there: [first] = [], patch, remove } = one;
   if (create !== undefined)
     return ask({ method: "POST", path: pathOf(create, namespace), body: manifestOf(create), dryRun: true });
-  if (first === undefined) throw new Error(`${one.says}: nothing is asked`);
+  if (first === undefined) throw new Error(`the case "${one.says}" defines no request`);
   const path = pathOf(first, namespace, first.name);
   return remove === true
     ? ask({ method: "DELETE", path, dryRun: true })

@@ -28,7 +28,7 @@ export async function sumsAtRest(servers: readonly SqlServer[], limitMs = 60_000
     [before, now] = [now, await round(servers)];
     return isVerdict(before, now);
   };
-  await waitUntil("a moment of rest on all members", atRest, limitMs);
+  await waitUntil("stable checksums on all members", atRest, limitMs);
   return now.sums;
 }
 

@@ -59,7 +59,7 @@ export function wrongIn(counts: Counts, primary: string): string[] {
   return Object.entries(counts).flatMap(([door, count]) =>
     Object.entries(count).flatMap(([where, n]) => {
       const whose = `${n} connections of port ${PROXY_PORTS[door as DoorName]}`;
-      if (where === HANG) return [`${whose} get no answer, and are not cut`];
+      if (where === HANG) return [`${whose} are still open but get no response`];
       const isRight = where === CUT || where === primary || door === "read";
       return isRight ? [] : [`${whose} are on ${where}, and the primary is ${primary}`];
     }),

@@ -67,9 +67,7 @@ export class Writer {
 
   /** The end of the program's error output, if it has exited unexpectedly. */
   get gaveUp(): string | undefined {
-    return this.child.exitCode === null
-      ? undefined
-      : `${this.name} gave up: ${this.complaints.slice(-3_000)}`;
+    return this.child.exitCode === null ? undefined : `${this.name} exited: ${this.complaints.slice(-3_000)}`;
   }
 
   stop(): void {
@@ -98,7 +96,8 @@ function snippet(heading: string, language: string): string {
   const page = readFileSync(join(ROOT, "docs/drivers.md"), "utf8");
   const section = page.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
   const found = new RegExp(`\`\`\`${language}\n([\\s\\S]*?)\`\`\``).exec(section)?.[1];
-  if (found === undefined) throw new Error(`docs/drivers.md has no ${language} below ${heading}`);
+  if (found === undefined)
+    throw new Error(`docs/drivers.md has no ${language} code block under "${heading}"`);
   return found;
 }
 
