@@ -1,4 +1,4 @@
-/** What npx runs in a checkout gets as far as the API server: no part of it is missing. */
+/** The commands that npx runs in a checkout must load completely and try to reach the API server. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,7 +8,7 @@ import { afterAll, expect, test } from "vitest";
 const folder = mkdtempSync(join(tmpdir(), "programs-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** Nobody listens there. */
+/** Points at a closed port. */
 const KUBECONFIG = `apiVersion: v1
 kind: Config
 clusters: [{ name: none, cluster: { server: "http://127.0.0.1:1" } }]
@@ -20,7 +20,7 @@ current-context: none
 test.each([
   ["pepr", "deploy"],
   ["kubectl-porpoise.cjs", "status"],
-])("bin/%s %s", (program, verb) => {
+])("bin/%s %s starts and tries to reach the API server", (program, verb) => {
   const file = join(folder, "kubeconfig");
   writeFileSync(file, KUBECONFIG);
   const { stderr } = spawnSync(process.execPath, [join(__dirname, "../../bin", program), verb], {

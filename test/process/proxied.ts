@@ -1,4 +1,4 @@
-/** What the stories of the proxies on real members have in common. */
+/** Shared setup and scenarios for the proxy tests with real members. */
 import { expect } from "vitest";
 import { freeze } from "../../testkit/applications/loopback";
 import { Cluster, type Instance } from "../../testkit/process/cluster";
@@ -7,13 +7,13 @@ import { waitUntil } from "../../testkit/waits";
 import { behind, Crowd, enter, wrongIn, type DoorName } from "./crowd";
 import { TABLE } from "./knocking";
 
-/** On a machine with other work. */
+/** Long enough for a busy machine. */
 export const SLOW_MS = 240_000;
 export const CLUSTER = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
-/** At each door. No round number: what is dealt out to two replicas, or in batches, has a rest. */
+/** Not a round number, so that splitting between replicas or into batches leaves a remainder. */
 const CROWD = 337;
 
-/** Three members at 127.0.<net>.*, with room for the crowd; waits for nothing. */
+/** Starts three members at 127.0.<net>.* with a high connection limit. Does not wait for a primary. */
 export const startCluster = (net: number): Promise<Cluster> =>
   Cluster.start({
     ...{ net, template: true, ...PATIENT, clusterId: CLUSTER, intentLimitMs: SLOW_MS },
@@ -25,7 +25,7 @@ export async function opened(cluster: Cluster): Promise<Instance> {
   let primary = await cluster.settled({ limitMs: SLOW_MS });
   await cluster.putIntent({ initialised: true });
   const make = async (): Promise<boolean> => {
-    // Without time on the processor a young primary may have handed over again.
+    // On a busy machine a new primary may already have been replaced.
     primary = await cluster.settled({ limitMs: SLOW_MS });
     const connection = await primary.connect();
     await connection.query(TABLE);
@@ -36,13 +36,13 @@ export async function opened(cluster: Cluster): Promise<Instance> {
   return primary;
 }
 
-/** Not for the others: on a machine with other work, replicas catch up only once the writers have ended. */
+/** Does not wait for the replicas, which on a busy machine catch up only after the writers stop. */
 export const nextPrimary = (cluster: Cluster, term: number): Promise<Instance> =>
   cluster.settled({ above: term, ready: 1, limitMs: SLOW_MS });
 
 const uuidOf = async (instance: Instance): Promise<string> => (await instance.status()).serverUuid ?? "";
 
-/** Waits until new connections of the port for reads lead to replicas, and to so many different ones. */
+/** Waits until new connections to the read port reach only replicas, and `count` different ones. */
 export async function replicasAreRead(host: string, count: number): Promise<void> {
   await waitUntil(`${count} replicas are read`, async () => {
     const all = await Promise.all([1, 2, 3, 4].map(() => enter(host, "read")));
@@ -54,8 +54,8 @@ export async function replicasAreRead(host: string, count: number): Promise<void
 }
 
 /**
- * The primary's node is lost under a crowd at every door, and comes back. It says no farewell: only the proxy
- * can take its clients away from it.
+ * Freezes and then resumes the primary's node with clients on every port. A frozen node closes no
+ * connections, so the proxy has to disconnect its clients.
  */
 export async function crowdFailsOver(
   cluster: Cluster,

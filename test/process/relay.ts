@@ -1,13 +1,11 @@
-/**
- * A relay between two members: it forwards what goes out, and a subclass decides how the answers come back.
- */
+/** A TCP relay between two members. It forwards requests unchanged, and a subclass controls the responses. */
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 
 export interface RelayOptions {
-  /** Where it leads. It listens on the same host, so that the certificate holds. */
+  /** The destination. The relay listens on the same host, so that the certificate stays valid. */
   readonly to: { readonly host: string; readonly port: number };
-  /** The address it connects from: members know each other by it. */
+  /** The source address, by which members identify each other. */
   readonly from: string;
 }
 
@@ -25,12 +23,12 @@ export abstract class Relay {
     return this;
   }
 
-  /** Where to connect instead. */
+  /** The address to connect to in place of the destination. */
   get address(): { readonly host: string; readonly port: number } {
     return { host: this.options.to.host, port: (this.server.address() as AddressInfo).port };
   }
 
-  /** Breaks what is connected; the next connection is taken. */
+  /** Closes the current connections but keeps accepting new ones. */
   reset(): void {
     for (const end of this.ends) end.destroy();
   }

@@ -1,4 +1,4 @@
-/** The controller's part of a restore of databases (capabilities/users): the account of its Jobs. */
+/** Creates the account for database restore Jobs, as the controller would. */
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { AccountsReport } from "../../api/wire/accountsReport";
@@ -12,7 +12,7 @@ import { waitUntil } from "../../testkit/waits";
 const LIMITS = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
 const LOGIN = { username: "restore-1", password: "Restore-1" };
 
-/** Resolves when the account is there, and these databases. @returns the folder that the Jobs mount */
+/** Waits until the account and the databases exist. Returns the directory that the Jobs mount. */
 export async function declareLogin(
   cluster: Cluster,
   port: number,

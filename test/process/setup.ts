@@ -1,2 +1,2 @@
-/** Before the first file: a new machine gets what mysqld needs. */
+/** Global setup: installs mysqld and its dependencies before the first test file runs. */
 export { installMysqlPackage as setup } from "../../testkit/process/mysqlPackage";

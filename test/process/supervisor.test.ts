@@ -1,4 +1,4 @@
-/** The supervisor as a process, with a script for mysqld: what PID 1 must do whatever its children do. */
+/** Tests the supervisor process (PID 1) with scripts in place of mysqld and the agent. */
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -31,7 +31,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** `agent` is a shell line. */
+/** Starts the supervisor with a shell command as its agent. */
 async function start(agent: string, env: Record<string, string> = {}): Promise<void> {
   const all = {
     ...process.env,
@@ -68,7 +68,7 @@ async function ask(request: object): Promise<Record<string, unknown>> {
   await waitUntil("an answer", () => answers.some((answer) => answer["id"] === id));
   return answers.find((answer) => answer["id"] === id) ?? {};
 }
-/** A shell line in mysqld's place; answers its pid. */
+/** Starts a shell command in place of mysqld and returns its PID. */
 async function startMysqld(line: string, remove: string[] = []): Promise<number> {
   const request = { do: "start", kind: "serve", command: "/bin/sh", args: ["-c", line], env: {}, remove };
   const { state } = await ask(request);
@@ -76,7 +76,7 @@ async function startMysqld(line: string, remove: string[] = []): Promise<number>
 }
 const exit = (): unknown => answers.find((answer) => answer["notice"] === "exit")?.["exit"];
 
-test("the end of mysqld is reported at once, with how it ended", async () => {
+test("reports mysqld's exit immediately, with its exit code", async () => {
   await start("sleep 60");
   await connect();
   const pid = await startMysqld('echo "parent is $MYSQLD_PARENT_PID"; exit 16');
@@ -95,7 +95,7 @@ test("a stale socket and its lock are removed before mysqld starts", async () =>
   expect(exit()).toMatchObject({ code: 0 });
 });
 
-test("a crashed agent is started again, mysqld is not touched", async () => {
+test("restarts a crashed agent without affecting mysqld", async () => {
   await start(
     `test -e ${join(directory, "again")} && exec sleep 60; touch ${join(directory, "again")}; sleep 1; exit 1`,
   );
@@ -106,7 +106,7 @@ test("a crashed agent is started again, mysqld is not touched", async () => {
   expect(state).toMatchObject({ pid, armed: false });
 });
 
-test("I7: an armed mysqld without a beat is killed; one that is not armed lives", async () => {
+test("I7: the watchdog kills mysqld without a heartbeat only while it is armed", async () => {
   await start("sleep 60");
   await connect();
   const pid = await startMysqld("exec sleep 60");
@@ -156,32 +156,32 @@ test("a supervisor that was paused reads pending lease renewals before it kills 
   await ask({ do: "signal", signal: "SIGKILL" });
 });
 
-test("I7: the lease of an agent that is gone still runs out", async () => {
+test("I7: the lease still expires after the agent disconnects", async () => {
   await start("sleep 60");
   await connect();
   await startMysqld("exec sleep 60");
   const beaten = performance.now();
-  socket?.write(`${JSON.stringify({ do: "beat", forMs: 800 })}\n`); // Counts also before it is armed.
+  socket?.write(`${JSON.stringify({ do: "beat", forMs: 800 })}\n`); // A heartbeat before arming also counts.
   await ask({ do: "arm", armed: true });
   socket?.destroy();
   await waitUntil("the watchdog", () => output.includes("watchdog: no beat"));
   expect(performance.now() - beaten, "the grace alone is 300 ms").toBeGreaterThanOrEqual(800);
 });
 
-test("SIGTERM asks the agent to shut down; its end is the end, and mysqld is killed, never asked", async () => {
+test("SIGTERM notifies the agent, and after the timeout mysqld gets SIGKILL, never SIGTERM", async () => {
   await start("sleep 60");
   await connect();
   await startMysqld(`trap 'touch ${directory}/asked' TERM; while :; do sleep 0.05; done`);
   supervisor.kill("SIGTERM");
   await waitUntil("the notice", () => answers.some((answer) => answer["notice"] === "shutdown"));
-  await waitUntil("the end", () => supervisor.exitCode !== null);
+  await waitUntil("the supervisor to exit", () => supervisor.exitCode !== null);
   expect(supervisor.exitCode).toBe(0);
   expect(output).toContain("shutdown: time is up");
   expect(output).toMatch(/mysqld \d+ ended: SIGKILL/);
   await expect(rm(join(directory, "asked"))).rejects.toThrow(/ENOENT/);
 });
 
-test("an agent that ends in time ends the supervisor in time", async () => {
+test("the supervisor exits as soon as the agent has shut down", async () => {
   await start(`while ! test -e ${join(directory, "end")}; do sleep 0.05; done`, {
     PORPOISE_SHUTDOWN_LIMIT_MS: "60000",
   });
@@ -189,19 +189,20 @@ test("an agent that ends in time ends the supervisor in time", async () => {
   supervisor.kill("SIGTERM");
   await waitUntil("the notice", () => answers.some((answer) => answer["notice"] === "shutdown"));
   await writeFile(join(directory, "end"), "");
-  await waitUntil("the end", () => supervisor.exitCode !== null);
+  await waitUntil("the supervisor to exit", () => supervisor.exitCode !== null);
   expect(output).not.toContain("time is up");
 });
 
 /**
- * What a killed mysqld is while its memory is freed: the first thread has ended, another holds the process.
+ * Imitates a killed mysqld whose memory is being freed: the main thread has exited, but another keeps the
+ * process alive.
  */
 const LEADERLESS = `#include <pthread.h>
 #include <unistd.h>
 static void *stay(void *none) { sleep(60); return none; }
 int main(void) { pthread_t t; pthread_create(&t, 0, stay, 0); usleep(200000); pthread_exit(0); }`;
 
-test("an armed mysqld that is dying is reported before it is reaped; what comes next waits until it is", async () => {
+test("reports a dying mysqld before it is reaped while the watchdog is armed, and later requests wait for it", async () => {
   await writeFile(join(directory, "dying.c"), LEADERLESS);
   execFileSync("gcc", ["-pthread", "-o", join(directory, "dying"), join(directory, "dying.c")]);
   await start("sleep 60");
@@ -217,21 +218,21 @@ test("an armed mysqld that is dying is reported before it is reaped; what comes 
   expect(answers.filter((answer) => answer["notice"] === "exit")).toHaveLength(1);
 });
 
-test("the holder that is shipped is the one of its source", async () => {
+test("the shipped memory holder library matches its source", async () => {
   expect(sourceDigest(), "run images/holder.ts").toBe(compiled.source);
-  // Another compiler makes other bytes.
+  // A different compiler version produces different bytes.
   if ((await gccVersion()) !== compiled.gcc) return;
   expect((await compileHolder(REPOSITORY, directory)).toString("base64")).toBe(compiled.libraries.x64);
 });
 
-/** Who holds the memory of a mysqld (agent/supervisor/holder.c). */
+/** Lists the processes that hold a mysqld's memory (agent/supervisor/holder.c). */
 const holdersOf = (pid: number): number[] =>
   readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8")
     .split(" ")
     .map(Number)
     .filter((child) => child > 0 && processOf(child)?.comm === "porpoise-holder");
 
-test("a killed mysqld's connections close before its memory is free; what comes next waits for that", async () => {
+test("a killed mysqld's connections close before its memory is freed, and the next start waits for the memory", async () => {
   await start("sleep 60");
   await connect();
   const path = join(directory, "mysql.sock");
@@ -261,7 +262,7 @@ test("a killed mysqld's connections close before its memory is free; what comes 
   }
 });
 
-test("what mysqld executed, and outlives it, does not keep the next one waiting", async () => {
+test("a child process that outlives mysqld does not delay the next start", async () => {
   await start("sleep 60");
   await connect();
   const left = join(directory, "left");
@@ -283,11 +284,11 @@ test("a second mysqld is refused", async () => {
   expect(await ask(request)).toMatchObject({ ok: false, error: expect.stringMatching(/runs already/) });
 });
 
-test("who asks for mysqld while the last one's memory is freed gets one, whoever else has asked", async () => {
+test("a new agent's start request succeeds although its predecessor's is still waiting for memory to be freed", async () => {
   await start("sleep 60");
   await connect();
   const left = join(directory, "left");
-  // What it leaves behind has its file 3 open, as the kernel has while it frees the memory.
+  // The leftover child keeps file descriptor 3 open, as the kernel does while it frees the memory.
   await startMysqld(`sleep 60 & echo $! > ${left}; wait`);
   await waitUntil("it has a child", () => existsSync(left) && readFileSync(left, "utf8").endsWith("\n"));
   await ask({ do: "signal", signal: "SIGKILL" });
@@ -295,7 +296,7 @@ test("who asks for mysqld while the last one's memory is freed gets one, whoever
   const former = 1_000_000;
   socket?.write(`${JSON.stringify({ ...request, id: former })}\n`);
   await ask({ do: "state" });
-  socket?.destroy(); // The agent that asked has ended; its successor knows nothing of it.
+  socket?.destroy(); // The requesting agent exits, and its successor is unaware of the request.
   await connect();
   const both = [ask(request), ask(request)];
   await ask({ do: "state" });

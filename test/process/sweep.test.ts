@@ -1,7 +1,8 @@
 /**
- * The first part of `make sweep`: a member starts with every option that admission takes, far from its
- * default, leads, and lets a client write. The command in a test's name repeats it, and finds who keeps it
- * from that. SEED= puts others together; without it the same are, so that what turns red is the change.
+ * The first part of `make sweep`: with every option that admission accepts set far from its default, a member
+ * must start, become primary and accept a write. The command in a test's title reproduces it and finds the
+ * responsible option. SEED= changes the grouping, which is otherwise fixed so that a new failure points to a
+ * code change.
  */
 import { expect, test } from "vitest";
 import { tryOut } from "../sweep/trial";
@@ -14,8 +15,11 @@ const groups = groupsOf(SEED, { size: SIZE, isWanted: isChangeable }).map((setti
   at,
 }));
 
-test.each(groups)(`make sweep SEED=${SEED} GROUP=${SIZE} WAY=start, group $at`, async ({ settings }) => {
-  expect(settings.length).toBeGreaterThan(SIZE / 2);
-  const { stopped, unusable } = await tryOut("start", settings);
-  expect({ stopped, unusable }).toEqual({ stopped: undefined, unusable: undefined });
-});
+test.each(groups)(
+  `mysqld works with non-default option group $at (make sweep SEED=${SEED} GROUP=${SIZE} WAY=start)`,
+  async ({ settings }) => {
+    expect(settings.length).toBeGreaterThan(SIZE / 2);
+    const { stopped, unusable } = await tryOut("start", settings);
+    expect({ stopped, unusable }).toEqual({ stopped: undefined, unusable: undefined });
+  },
+);

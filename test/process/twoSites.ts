@@ -1,4 +1,4 @@
-/** Two clusters with the same data, by real agents, mysqlds and links; the test plays the controller. */
+/** Two replicating clusters with real agents, mysqld processes and links. The test acts as the controller. */
 import { readSiteAnswer } from "../../agentClient/agentAnswers";
 import type { FollowedSite, SiteRequest, SiteStatus } from "../../api/wire/site";
 import type { SiteLeader } from "../../capabilities/run/otherCluster";
@@ -20,10 +20,10 @@ export class TwoSites {
   readonly clusters = {} as Record<Site, Cluster>;
   private readonly links = new Map<Site, () => Promise<void>>();
 
-  /** `net`: this one and the next are theirs. */
+  /** The sites use the loopback subnets `net` and `net + 1`. */
   constructor(private readonly net: number) {}
 
-  /** b follows a, which has the writers' table. */
+  /** Starts site b as a standby of site a, which has the writers' table. */
   async start(members: Readonly<Record<Site, number>>): Promise<void> {
     const { clusters, net } = this;
     const common = { template: true, ...PATIENT };
@@ -52,7 +52,7 @@ export class TwoSites {
     };
   }
 
-  /** The way by which this one reads the other. */
+  /** Starts the link through which this site replicates from the other. */
   async link(site: Site): Promise<void> {
     const [from, to] = [this.clusters[otherOf(site)], this.clusters[site]];
     const primary = await Service.open(async () => {
@@ -86,7 +86,7 @@ export class TwoSites {
     };
   }
 
-  /** `step`: before each look. @returns what its leader says then */
+  /** Polls the site's status until `holds` is true and returns it. Runs `step` before each poll. */
   async until(
     site: Site,
     holds: (status: SiteStatus) => boolean,
@@ -107,7 +107,7 @@ export class TwoSites {
     return this.until(site, ({ isCurrent }) => isCurrent === true);
   }
 
-  /** As the controller does, until it happens: on a busy machine the other may be behind for a moment. */
+  /** Retries the switchover as the controller does, because the standby may lag briefly on a busy machine. */
   async moveTo(site: Site): Promise<void> {
     const from = otherOf(site);
     await this.clusters[from].putIntent({ site: this.followedBy(from) });

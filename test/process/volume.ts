@@ -1,4 +1,4 @@
-/** A volume for an instance whose machine can lose power: what was not flushed is lost, as on real disks. */
+/** A volume that can simulate a power cut, which loses unflushed writes as on a real disk. */
 import { execFileSync } from "node:child_process";
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -14,9 +14,7 @@ export class Volume {
   private readonly image: string;
   private readonly data: string;
 
-  /**
-   * Moves the data of an instance that does not run onto an ext4 file system. Needs root and loop devices.
-   */
+  /** Moves a stopped instance's data onto an ext4 file system. Needs root and loop devices. */
   constructor(instance: Instance, megabytes = 1_024) {
     this.image = join(instance.directory, "disk.img");
     this.data = join(instance.directory, "data");
@@ -36,16 +34,16 @@ export class Volume {
     execFileSync("perl", ["-e", POWER_CUT, this.data]);
   }
 
-  /** After a power cut, when the last process has ended: what is on the disk. */
+  /** Remounts the volume once its last process has exited, leaving only what reached the disk. */
   async remount(): Promise<void> {
-    await waitUntil("nobody uses the volume", () => {
+    await waitUntil("the volume to be unmounted", () => {
       execFileSync("umount", [this.data], { stdio: "ignore" });
       return true;
     });
     this.mount();
   }
 
-  /** Lazily: its processes may be ending. */
+  /** Unmounts lazily, because processes may still be exiting. */
   close(): void {
     execFileSync("umount", ["-l", this.data]);
   }

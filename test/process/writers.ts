@@ -1,4 +1,4 @@
-/** Clients that write unique ids by the published endpoint, and the verdict on their rows. */
+/** Clients that write unique IDs through the published endpoint, and the check that none was lost. */
 import type { Connection } from "mysql2/promise";
 import { parseGtidSet, containsGtid } from "../../api/mysql/gtid";
 import { executed, sumsAtRest } from "./checksums";
@@ -8,11 +8,11 @@ import { errorText } from "../../testkit/errors";
 
 export interface Ack {
   readonly id: string;
-  /** Monotonic ms at which OK came. */
+  /** The monotonic time of the OK, in milliseconds. */
   readonly at: number;
 }
 
-/** One client: writes as fast as it may, one id after the other, reconnecting for ever. */
+/** A client that inserts one ID after another and reconnects after every error. */
 export class Writer {
   readonly acks: Ack[] = [];
   readonly errors: string[] = [];
@@ -23,8 +23,7 @@ export class Writer {
     private readonly cluster: Pick<Cluster, "endpoint">,
     private readonly label: string,
     /**
-     * Between two rows, ms: on full cores a replica that joins applies no faster than unhindered writers
-     * write.
+     * The pause between rows. On a busy machine a joining replica cannot keep up with unthrottled writers.
      */
     private readonly pauseMs = 0,
   ) {
@@ -62,7 +61,7 @@ export class Writer {
   }
 }
 
-/** Makes the writers' table; waits for the application's account. */
+/** Creates the writers' table as soon as the application account exists. */
 export async function prepareTable(cluster: Cluster): Promise<void> {
   const create = async (): Promise<boolean> => {
     const endpoint = await cluster.endpoint();
@@ -115,10 +114,10 @@ export interface Verdict {
   readonly divergent: readonly string[];
 }
 
-/** Of three instances that were all there from the first day. */
+/** The expected report for a healthy cluster with its three original instances. */
 export const CLEAN: Verdict = { lost: { "shop-0": 0, "shop-1": 0, "shop-2": 0 }, divergent: [] };
 
-/** After the writers have stopped: waits until all members hold the same, then compares (I1, I10). */
+/** Waits for replication and compares the members (I1, I10). Call it after the writers have stopped. */
 export async function verdict(
   cluster: Cluster,
   primary: Instance,
@@ -145,7 +144,7 @@ async function divergent(cluster: Cluster, primary: Instance): Promise<string[]>
 async function caughtUp(cluster: Cluster, primary: Instance): Promise<void> {
   const wanted = parseGtidSet(await executed(primary));
   for (const instance of cluster.instances) {
-    // One that is fenced or starts cuts who connects: it is asked again.
+    // A fenced or starting member drops connections, so the query is retried.
     const holds = async () => containsGtid(parseGtidSet(await executed(instance)), wanted);
     await waitUntil(`${instance.name} has all of ${primary.name}`, holds);
   }
