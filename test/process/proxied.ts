@@ -81,7 +81,7 @@ export async function crowdFailsOver(
   try {
     const primary = await uuidOf(await nextPrimary(cluster, term));
     const counts = await crowd.count();
-    console.log("while the former primary is away", { primary, counts });
+    console.log("connections while the former primary is frozen", { primary, counts });
     expect(wrongIn(counts, primary)).toEqual([]);
     await replicasAreRead(host, 1);
     await allAreRight(primary);

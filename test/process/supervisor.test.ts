@@ -165,7 +165,9 @@ test("I7: the lease still expires after the agent disconnects", async () => {
   await ask({ do: "arm", armed: true });
   socket?.destroy();
   await waitUntil("the watchdog", () => output.includes("watchdog: no beat"));
-  expect(performance.now() - beaten, "the grace alone is 300 ms").toBeGreaterThanOrEqual(800);
+  expect(performance.now() - beaten, "the lease must outlast the 300 ms grace period").toBeGreaterThanOrEqual(
+    800,
+  );
 });
 
 test("SIGTERM notifies the agent, and after the timeout mysqld gets SIGKILL, never SIGTERM", async () => {

@@ -56,7 +56,7 @@ export class Writer {
 
   private async connect(): Promise<Connection> {
     const endpoint = await this.cluster.endpoint();
-    if (!endpoint) throw new Error("nothing published");
+    if (!endpoint) throw new Error("no primary endpoint is published");
     return connectApp(endpoint.ip);
   }
 }
@@ -146,6 +146,6 @@ async function caughtUp(cluster: Cluster, primary: Instance): Promise<void> {
   for (const instance of cluster.instances) {
     // A fenced or starting member drops connections, so the query is retried.
     const holds = async () => containsGtid(parseGtidSet(await executed(instance)), wanted);
-    await waitUntil(`${instance.name} has all of ${primary.name}`, holds);
+    await waitUntil(`${instance.name} to catch up with ${primary.name}`, holds);
   }
 }
