@@ -123,7 +123,7 @@ test("reports an exporter image pull error in status.pending while the cluster s
   await w.run();
   expect(w.cluster().status?.pending).toEqual([
     expect.stringMatching(
-      /^monitoring: waiting for exporter pod shop-exporter-1 to start: no such image\. Check spec\.mon/,
+      /^Setting up monitoring: waiting for exporter pod shop-exporter-1 to start: no such image\. Check spec\.mon/,
     ),
   ]);
   expect([w.cluster().status?.phase, w.condition("Ready").status, w.condition("Stalled").status]).toEqual([

@@ -3,13 +3,18 @@
  * Porpoise's sidecar (proxy/), which supplies the backends. The pod template does not depend on the cluster's
  * members.
  */
-import type { V1Affinity, V1Deployment, V1ResourceRequirements } from "@kubernetes/client-node";
+import type {
+  V1Affinity,
+  V1Deployment,
+  V1PodDisruptionBudget,
+  V1ResourceRequirements,
+} from "@kubernetes/client-node";
 import { ANNOTATION, clusterLabels, LABEL } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
 import { HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
 import { PROXY_PATHS, PROXY_PORTS, type GuideConfig } from "../../api/wire/proxy";
 import { ownerOf, type Built } from "../../kube/objects";
-import { isStopped } from "../cluster/cluster";
+import { isStopped, type Cluster } from "../cluster/cluster";
 import {
   buildPod,
   leavesLostNode,
@@ -152,3 +157,17 @@ const guideContainer = ({ forGuide = [] }: ProxyKind): ContainerRecipe => ({
     { volumes: [], mounts: [{ name: "run", mountPath: PROXY_PATHS.run }, ...forGuide] },
   ],
 });
+
+/** Lets a node drain evict only one proxy at a time. */
+export function buildProxyDisruptionBudget(cluster: Cluster): Built<V1PodDisruptionBudget> {
+  const { name: clusterName, namespace } = cluster.metadata;
+  return {
+    apiVersion: "policy/v1",
+    kind: "PodDisruptionBudget",
+    metadata: {
+      ...{ name: names.proxy(clusterName), namespace, labels: clusterLabels(clusterName, COMPONENT) },
+      ownerReferences: [ownerOf(cluster)],
+    },
+    spec: { maxUnavailable: 1, selector: { matchLabels: podLabels(clusterName) } },
+  };
+}

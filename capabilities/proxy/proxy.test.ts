@@ -5,8 +5,7 @@ import type { KubeObject, Pod, Secret } from "../../kube/objects";
 import { expectGolden, sample, settings } from "../../testkit/controller/fakes";
 import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
 import { CLIENTS_KEY } from "../cluster/authorities";
-import { budgetOf } from "./budget";
-import { deploymentOf, type Deployment } from "./deployment";
+import { buildProxyDisruptionBudget, deploymentOf, type Deployment } from "./deployment";
 import { haproxyConfig, refusalIn } from "./haproxy/config";
 import type { Proxy } from "./kind";
 import { kindOf } from "./kinds";
@@ -21,7 +20,10 @@ const built = (proxy: Proxy, spec: MySQLClusterSpec = {}) => {
   if (kind === undefined) throw new Error("no such proxy");
   const cluster = sample({ ...spec, proxy });
   const certificate = { digest: "5e884898da280471", isOthers: false, hasRsaKey: false };
-  return [deploymentOf({ cluster, clusterId: ID, proxy, kind, certificate }, settings), budgetOf(cluster)];
+  return [
+    deploymentOf({ cluster, clusterId: ID, proxy, kind, certificate }, settings),
+    buildProxyDisruptionBudget(cluster),
+  ];
 };
 
 test("builds two pods with HAProxy and the sidecar by default", () => {

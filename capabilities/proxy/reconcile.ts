@@ -11,8 +11,7 @@ import type { Context } from "../run/context";
 import { withForeign, type Observed } from "../run/observed";
 import { removeOwn } from "../run/ownObject";
 import { frontLeadsToProxies, proxiesRef, readProxies } from "../run/proxies";
-import { budgetOf } from "./budget";
-import { deploymentOf, podLabels } from "./deployment";
+import { buildProxyDisruptionBudget, deploymentOf, podLabels } from "./deployment";
 import type { Certificate, Proxy, ProxyKind } from "./kind";
 import { kindOf } from "./kinds";
 
@@ -58,7 +57,7 @@ async function keep(context: Context, proxy: Proxy, kind: ProxyKind): Promise<Pa
   const tls = { apiVersion: "v1", kind: "Secret", namespace, name: names.tlsSecret(name) };
   const certificate = certificateIn(await kube.get<Secret>(tls));
   const wanted = deploymentOf({ cluster, clusterId, proxy, kind, certificate }, settings);
-  const foreign = await applier.all([wanted, budgetOf(cluster)]);
+  const foreign = await applier.all([wanted, buildProxyDisruptionBudget(cluster)]);
   if (proxy.type !== "proxysql") await forgetAccounts(context);
   const stored = await readProxies(context);
   const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels: podLabels(name) });

@@ -3,7 +3,6 @@ import { names } from "../../api/kinds/names";
 import { KEEP } from "../../api/kinds/rights";
 import { portOf, SERVICES } from "../../api/plan/services";
 import { isStopped } from "../cluster/cluster";
-import { inTerm } from "../cluster/members/leadership";
 import type { Reconciler } from "../run/reconciler";
 import { DEGRADED_MS } from "../run/pace";
 import { bad, conditionIn, type Facts, type Finding } from "../run/status/facts";

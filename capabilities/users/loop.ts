@@ -24,7 +24,7 @@ import { DeclaredBook } from "./book";
 import { clientSecret } from "./clientCertificate";
 import { asksItself, Places, type ClusterAccess } from "./reconciler";
 import { keyOf, type Declared, type DeclaredRules, type User } from "./kind";
-import { look } from "./look";
+import { look, type LookPorts } from "./look";
 import { remembering, type SecretsKube } from "./ownSecrets";
 import { overlapMsOf } from "./policy";
 import type { PasswordRecord } from "./passwords";

@@ -13,7 +13,7 @@ import { KubeError } from "../../kube/port";
 import type { Context } from "../run/context";
 import { isKnownTo, parseRecord, recordOf, rotate, type PasswordRecord } from "./passwords";
 import { overlapMsOf } from "./policy";
-import { HASHES, NEXT } from "./secrets";
+import { describePasswordChange, HASHES, NEXT } from "./secrets";
 import type { SeenSecrets } from "./seenSecrets";
 
 /**

@@ -5,6 +5,7 @@
 import type { Reason } from "../../api/kinds/conditions";
 import { errorText } from "../../api/kinds/errorText";
 import { refusalOf } from "../../kube/errors";
+import { computeBackoffMs } from "../../lib/backoff";
 
 export interface Trouble {
   readonly reason: Reason;
