@@ -106,17 +106,14 @@ test("the manual lists exactly the agent's metrics", async () => {
   expect(byName(documented("Each agent exports these metrics"))).toEqual(byName(shown(await metrics.text())));
 });
 
-/** Of what is not supported yet; nothing writes them. */
-const NOT_YET = [
-  ...["ConfigUndone", "VolumeGrown", "Upgraded", "PasswordsRotated", "Promoted", "Demoted"],
-  ...["Granted", "Revoked", "Dropped", "Accepted", "Reverted"],
-];
+/** Reasons that are reserved for future features and never emitted. */
+const RESERVED_EVENTS = ["ConfigUndone", "Upgraded", "Promoted", "Demoted", "Granted", "Revoked"];
 
 test("the manual lists every emitted event with its type", () => {
   const rows = [...read("troubleshooting.md").matchAll(/^\| (`[A-Z].*?) +\| (Normal|Warning) +\|/gm)];
   const told = rows.flatMap(([, reasons = "", type = ""]) =>
     [...reasons.matchAll(/`(\w+)`/g)].map(([, reason = ""]) => [reason, type]),
   );
-  const written = Object.entries(EVENTS).filter(([reason]) => !NOT_YET.includes(reason));
+  const written = Object.entries(EVENTS).filter(([reason]) => !RESERVED_EVENTS.includes(reason));
   expect(told.sort()).toEqual(written.sort());
 });
