@@ -12,7 +12,7 @@ import { CLUSTER } from "../../../capabilities/monitoring/dashboards/cluster";
 import { CONTROLLER_DASHBOARD } from "../../../capabilities/monitoring/dashboards/controller";
 import { FLEET } from "../../../capabilities/monitoring/dashboards/fleet";
 import { MYSQL } from "../../../capabilities/monitoring/dashboards/mysql";
-import { CHECKOUT } from "../../../sandbox/config";
+import { CHECKOUT } from "../../../scripts/lib/directories";
 import { killInPod } from "../../../sandbox/faults";
 import { admin, kubectl } from "../../../sandbox/kube";
 import { readCluster, readPods, readView } from "../../../testkit/cluster/read";
