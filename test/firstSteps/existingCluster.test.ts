@@ -60,7 +60,7 @@ test("the quickstart changes nothing on a node that is too small", async () => {
   expect(await kubectl(["get", "namespaces", "-o", "name"])).not.toMatch(/pepr|porpoise/);
 });
 
-test("the quickstart fails over on what a control plane leaves of 2 CPUs and 4 GiB", async () => {
+test("the quickstart fails over on a node with 2 CPUs and 4 GiB that also runs the control plane", async () => {
   await limitCapacity({ milliCpu: 1_050, memoryMiB: 3_400 });
   const output = await user.type(quickstart);
   console.log(output);

@@ -1,4 +1,7 @@
-/** The README's first command in a fresh clone with an empty cache, for both origins of Kubernetes. */
+/**
+ * Runs the README's first command in a fresh clone with an empty cache, with downloaded and compiled
+ * Kubernetes.
+ */
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { hasMicromamba } from "../../sandbox/conda";
 import { down } from "../../sandbox/up";

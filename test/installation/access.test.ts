@@ -137,7 +137,7 @@ test("refuses a signed approval that a tenant submits", async () => {
   );
 });
 
-test("judges a replica that is created before its source by its author, not by later editors", async () => {
+test("authorises a replica cluster that predates its source by its author, not by later editors", async () => {
   await apply(DBA, cluster("west/by-dba", { replicaOf: inEast("late") }));
   await apply(TENANT, cluster("west/by-tenant", { replicaOf: inEast("late") }));
   await run(...DBA, "-n", "west", "label", "mysqlcluster", "by-tenant", "team=web");

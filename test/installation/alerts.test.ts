@@ -1,7 +1,7 @@
 /**
- * Alerts about the controller and admission, each by its real cause: both as they are installed, beside a
- * real API server, with a proxy before it that does what overloaded servers, other people's webhooks and
- * gateways do. Those about clusters: test/process/long/causes.test.ts and its neighbours.
+ * Triggers each controller and admission alert through its real cause. Both run as installed, against a real
+ * API server behind a proxy that simulates overload, slow third-party webhooks and faulty gateways.
+ * test/process/long/causes.test.ts and its neighbours cover the cluster alerts.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -24,7 +24,7 @@ import { generatedSample } from "../samples/peprBuild";
 const SETUP_MS = 600_000;
 const DAY_MS = 86_400_000;
 const NAMESPACES = ["retail", "web"];
-/** Some rules look back for five minutes. */
+/** Some rules use a five-minute range. */
 const LOOKS_BACK_MS = 420_000;
 
 let api: ApiServer;
@@ -32,7 +32,7 @@ let kube: HttpKube;
 let proxy: ChaosProxy;
 let porpoise: Module;
 let trial: Trial;
-/** Rules that look back for minutes clear after the others have had their turn. */
+/** Alerts with a long range resolve slowly, so the last test checks that they have. */
 const clearing: (() => Promise<void>)[] = [];
 
 beforeAll(async () => {
@@ -65,7 +65,7 @@ const make = (name: string): Promise<KubeObject> =>
     metadata: { name, namespace: "retail" },
   });
 
-/** A certificate of one's own for the webhooks, which ends in so many days: as the kubelet brings it. */
+/** Installs a user-provided webhook certificate that expires in `days`, as the kubelet would mount it. */
 async function serveCertificate(days: number): Promise<void> {
   const { cert, key } = pkiIn(api.directory);
   const authority = { certificate: readFileSync(cert("ca"), "utf8"), key: readFileSync(key("ca"), "utf8") };
@@ -77,7 +77,7 @@ async function serveCertificate(days: number): Promise<void> {
   writeFileSync(cert("webhooks"), pair.certificate);
 }
 
-/** As on a node that hangs. */
+/** Freezes or resumes the admission process to simulate a hung node. */
 function tellAdmission(signal: "SIGSTOP" | "SIGCONT"): void {
   if (porpoise.admission) process.kill(porpoise.admission.pid, signal);
 }
@@ -87,14 +87,14 @@ const playAndClearLater = async (name: string, cause: Cause): Promise<void> =>
   void clearing.push(await trial.wakes(name, cause));
 const mendProxy = async (): Promise<void> => void (proxy.fault = () => undefined);
 
-test("an API server that answers changes of one kind with errors", () =>
+test("PorpoiseControllerFails fires when the API server fails every write to Services", () =>
   playAndClearLater("PorpoiseControllerFails", {
     async begins() {
       proxy.fault = ({ ours, method, path }) =>
         ours && method !== "GET" && path.includes("/services") ? { status: 500 } : undefined;
       await make("shop");
     },
-    // In earnest it has lasted for ten minutes before it wakes anybody: there is more to forget.
+    // In production the fault lasts ten minutes before the alert fires, so let more errors accumulate.
     async ends() {
       await sleep(60_000);
       await mendProxy();
@@ -103,7 +103,7 @@ test("an API server that answers changes of one kind with errors", () =>
     limitMs: LOOKS_BACK_MS,
   }));
 
-test("admission that hangs: a change is refused", () =>
+test("PorpoiseAdmissionFails fires when admission hangs and a change is rejected", () =>
   playAndClearLater("PorpoiseAdmissionFails", {
     async begins() {
       tellAdmission("SIGSTOP");
@@ -113,7 +113,7 @@ test("admission that hangs: a change is refused", () =>
     limitMs: LOOKS_BACK_MS,
   }));
 
-test("somebody's webhook that lets every change wait for ten seconds", () =>
+test("PorpoiseChangesWait fires when every write is delayed by ten seconds", () =>
   play("PorpoiseChangesWait", {
     async begins() {
       proxy.fault = ({ ours, method }) => (ours && method !== "GET" ? { delayMs: 10_000 } : undefined);
@@ -123,7 +123,7 @@ test("somebody's webhook that lets every change wait for ten seconds", () =>
     limitMs: LOOKS_BACK_MS,
   }));
 
-test("a namespace whose binding is deleted", () =>
+test("PorpoiseNamespaceRefused fires when a namespace's RoleBinding is deleted", () =>
   play("PorpoiseNamespaceRefused", {
     begins: () =>
       kube.delete({
@@ -135,13 +135,13 @@ test("a namespace whose binding is deleted", () =>
     },
   }));
 
-test("a certificate that nobody renews", () =>
+test("PorpoiseWebhookCertificateEnds fires when the certificate is not renewed", () =>
   play("PorpoiseWebhookCertificateEnds", {
     begins: () => serveCertificate(15),
     ends: () => serveCertificate(90),
   }));
 
-test("a gateway that cuts every watch", () =>
+test("PorpoiseControllerDeaf fires when a gateway drops every watch", () =>
   play("PorpoiseControllerDeaf", {
     async begins() {
       proxy.fault = ({ watch }) => (watch ? { cut: true } : undefined);
@@ -151,6 +151,6 @@ test("a gateway that cuts every watch", () =>
     limitMs: LOOKS_BACK_MS,
   }));
 
-test("what looks back for five minutes clears, too", async () => {
+test("alerts with a five-minute range also resolve", async () => {
   for (const clears of clearing) await clears();
 });

@@ -1,4 +1,4 @@
-/** Everything the controller does about backups, where no Job ever runs: its answers are written by hand. */
+/** Exercises all of the controller's backup logic. No Job runs; the test writes the Jobs' results itself. */
 import { API_VERSION } from "../../api/kinds/names";
 import type { HttpKube } from "../../kube/client";
 import type { KubeObject, Ref } from "../../kube/objects";
@@ -13,10 +13,7 @@ interface BackupCluster {
   readonly patienceMs: number;
 }
 
-/**
- * A schedule makes a backup of cluster shop, which fails, expires and goes; another cluster begins with a
- * backup.
- */
+/** Schedules a backup of `shop` that fails and expires, then bootstraps another cluster from a backup. */
 export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Promise<void> {
   const ours = (kind: string, name: string): Ref => ({ apiVersion: API_VERSION, kind, namespace, name });
   const apply = ({ apiVersion, kind, name }: Ref, spec: object) =>
@@ -36,7 +33,7 @@ export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Pr
   });
   await until("the backup to begin", async () => (await jobs(/^first-.*[0-9a-f]{8}$/)).length > 0);
   const [copy] = await jobs(/^first-.*[0-9a-f]{8}$/);
-  // Its pod, which is gone at once: a backup that has failed is tidied up after.
+  // Report a failed pod, so that the controller cleans up after the backup.
   await kube.patchStatus(
     { ...ours("Job", copy?.metadata.name ?? ""), apiVersion: "batch/v1" },
     { failed: 1 },
@@ -69,7 +66,7 @@ export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Pr
       .map(({ metadata }) => metadata.name)
       .filter((name) => name.startsWith("again-"));
   await until("the second cluster gone", async () => {
-    // Nobody collects garbage here.
+    // This API server has no garbage collector.
     if ((await named("StatefulSet", "apps/v1")).length === 0)
       for (const name of await named("Pod", "v1"))
         await kube.delete({ apiVersion: "v1", kind: "Pod", namespace, name });
@@ -77,7 +74,7 @@ export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Pr
   });
 }
 
-/** The pod of a Job as it ends well. */
+/** Creates the pod of a Job with a successful result. */
 async function endJob(
   { kube, namespace }: BackupCluster,
   { metadata: { name, uid } }: KubeObject,

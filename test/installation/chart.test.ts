@@ -1,7 +1,4 @@
-/**
- * The chart gives the same objects as the plain manifest: rendered and checked by a real Helm, made when
- * there is none.
- */
+/** Checks that the chart renders the same objects as the plain manifest. Helm is built if it is missing. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,7 +15,7 @@ import { readOptions } from "../../scripts/install/options";
 import { installManifests, isWebhook, type Manifest } from "../../scripts/manifests";
 import { generatedSample } from "../samples/peprBuild";
 
-/** From nothing Helm takes some minutes on two cores. */
+/** Building Helm takes a few minutes on two cores. */
 const BUILD_MS = 900_000;
 
 let helm: string;
@@ -44,7 +41,6 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Rendered with these values, as Helm would apply it. */
 async function render(values: object = {}): Promise<Manifest[]> {
   const file = join(directory, "values.json");
   writeFileSync(file, JSON.stringify(values));
@@ -58,19 +54,19 @@ const keyOf = ({ kind, metadata }: Manifest): string =>
 const byKey = (manifests: readonly Manifest[]) =>
   Object.fromEntries(manifests.map((manifest) => [keyOf(manifest), manifest]));
 
-describe("the chart", () => {
-  test("helm lint finds nothing", async () => {
+describe("the Helm chart", () => {
+  test("passes helm lint --strict", async () => {
     const output = await run(helm, ["lint", "--strict", chart()], { env: { HOME: directory } });
     expect(output).toContain("0 chart(s) failed");
     expect(output).not.toMatch(/\[(WARNING|ERROR)\]/);
   });
 
-  test("object for object the plain manifest, but for the programs, which are applied before it", async () => {
+  test("matches the plain manifest except for the bundle ConfigMaps, which are applied separately", async () => {
     const plain = manifestsFor(optionsOf()).filter(({ kind }) => kind !== "ConfigMap");
     expect(byKey(await render({ namespace: { create: true } }))).toEqual(byKey(plain));
   });
 
-  test("the same for two namespaces and an image of one's own", async () => {
+  test("matches the plain manifest with watched namespaces, custom images and network settings", async () => {
     const values = {
       namespace: { create: true },
       watchNamespaces: ["shop", "retail"],
@@ -94,7 +90,7 @@ describe("the chart", () => {
     expect(byKey(await render(values))).toEqual(byKey(manifestsFor(options)));
   });
 
-  test("what may be left out is", async () => {
+  test("omits optional objects that are disabled", async () => {
     const kinds = (await render({ networkPolicy: { enabled: false }, crds: { install: false } })).map(
       ({ kind }) => kind,
     );
@@ -103,7 +99,7 @@ describe("the chart", () => {
     expect(kinds.filter((kind) => kind === "Deployment")).toHaveLength(2);
   });
 
-  test("values reach the pods", async () => {
+  test("applies scheduling, resource and logging values to the pods", async () => {
     const nodeSelector = { pool: "system" };
     const toleration = { key: "system", operator: "Exists" };
     const own = {
@@ -133,7 +129,7 @@ describe("the chart", () => {
     }
   });
 
-  test("the quota is for the classes that the pods have; without a class there is none", async () => {
+  test("creates a ResourceQuota only for the priority classes in use", async () => {
     const quotaFor = async (admission: string, controller: string) => {
       const values = {
         admission: { priorityClassName: admission },
@@ -151,7 +147,7 @@ describe("the chart", () => {
     expect(await quotaFor("", "")).toEqual([]);
   });
 
-  test("a certificate of one's own: its Secret is mounted, its CA trusted, and the controller makes none", async () => {
+  test("mounts and trusts a user-provided webhook certificate instead of generating one", async () => {
     const rendered = await render({ webhook: { existingSecret: "own-tls", caBundle: "T1dO" } });
     const deployments = rendered.filter(({ kind }) => kind === "Deployment") as unknown as Deployment[];
     expect(deployments).toHaveLength(2);
@@ -164,7 +160,7 @@ describe("the chart", () => {
     expect(webhooks.map(({ clientConfig }) => clientConfig.caBundle)).toEqual(["T1dO", "T1dO"]);
   });
 
-  test("an image by its digest", async () => {
+  test("accepts an image digest", async () => {
     const digest = `sha256:${"0123456789abcdef".repeat(4)}`;
     const image = `registry.example:5000/db/porpoise@${digest}`;
     const rendered = await render({
@@ -188,7 +184,7 @@ describe("the chart", () => {
       "apiServerAddresses",
     ],
     ["a certificate of one's own without its CA", { webhook: { existingSecret: "own-tls" } }, "caBundle"],
-  ])("refuses %s", async (_what, values, name) => {
+  ])("rejects %s", async (_what, values, name) => {
     await expect(render(values)).rejects.toThrow(name);
   });
 });

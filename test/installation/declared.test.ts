@@ -1,6 +1,4 @@
-/**
- * 500 MySQLUsers of one cluster, with the module as installed and a real API server; MySQL's part is played.
- */
+/** Tests 500 MySQLUsers on one cluster with the installed module, a real API server and simulated agents. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
 import { API_VERSION } from "../../api/kinds/names";
@@ -13,7 +11,7 @@ import { sleep, waitFor } from "../../testkit/waits";
 const COUNT = 500;
 const NAMESPACE = "bench-0";
 const PATIENCE_MS = 600_000;
-/** Two sweeps. */
+/** Covers two periodic resyncs. */
 const REST_MS = 65_000;
 
 let installation: TestInstallation;
@@ -25,7 +23,6 @@ const user = (name: string, spec: object = {}): KubeObject & { readonly spec: ob
 const users = (): Promise<Declared[]> =>
   installation.kube.list({ apiVersion: API_VERSION, kind: "MySQLUser" });
 
-/** Of what did not succeed. */
 const codeOf = (code = 0): string | undefined => (code < 300 ? undefined : String(code));
 
 const said = (status: Declared["status"]): string => status?.conditions?.[0]?.message ?? "";
@@ -78,8 +75,8 @@ test(
       ...{ apiVersion: "v1", kind: "Secret", namespace: NAMESPACE, labelled: [LABEL.user] },
     });
     expect(secrets).toHaveLength(COUNT);
-    // Admission asks for the cluster, the controller writes the Secret and the status. Nobody asks for all of
-    // them each time.
+    // For each user, admission reads the cluster and the controller writes the Secret and the status. Neither
+    // may list all users per request.
     const perUser = [...counts].filter(([what]) => !/ (list|watch) /.test(what));
     expect(perUser.reduce((sum, [, count]) => sum + count, 0)).toBeLessThanOrEqual(3.5 * COUNT);
     expect(counts.get("admission list mysqlusers") ?? 0).toBeLessThanOrEqual(2);
@@ -88,9 +85,9 @@ test(
 );
 
 test(
-  "at rest nobody reads or writes them one by one",
+  "idle users and their Secrets cause no individual API requests",
   async () => {
-    await sleep(10_000); // The last watch events of what was written.
+    await sleep(10_000); // Let the remaining watch events arrive.
     const before = installation.costs();
     await sleep(REST_MS);
     const calls = installation.calls(before, installation.costs(), (event) => isOurs(event));
@@ -107,7 +104,7 @@ test(
 );
 
 test(
-  "an edited password is taken up, and another's Secret is left alone",
+  "an edited password is applied, and an unrelated Secret is not read",
   async () => {
     const ref = { apiVersion: "v1", kind: "Secret", namespace: NAMESPACE, name: "u7-mysql" };
     await installation.kube.patch(ref, { stringData: { password: "edited" } });
@@ -129,7 +126,7 @@ test(
 );
 
 test(
-  "two objects for one account that come at the same moment: one has it, the other is told whose it is",
+  "when two MySQLUsers claim one account concurrently, one wins and the other reports the owner",
   async () => {
     const names = ["twin-b", "twin-a"];
     const made = await Promise.allSettled(
@@ -148,7 +145,7 @@ test(
 );
 
 test(
-  "all of them go when they are deleted",
+  "all users can be deleted",
   async () => {
     for (const { metadata } of await users())
       await installation.kube.delete({ ...user(metadata.name), name: metadata.name, namespace: NAMESPACE });

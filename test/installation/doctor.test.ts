@@ -1,4 +1,4 @@
-/** What a real API server says when it cannot ask the webhooks, and what `make doctor` makes of it. */
+/** Tests how `make doctor` diagnoses the errors of a real API server that cannot call the webhooks. */
 import { readFileSync } from "node:fs";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { dirname, join } from "node:path";
@@ -18,10 +18,10 @@ import { generatedSample } from "../samples/peprBuild";
 
 let api: ApiServer;
 let porpoise: Module;
-/** Takes connections and says nothing, as a firewall that drops packets does. */
+/** Accepts connections but never responds, like a firewall that drops packets. */
 let silent: Server;
 
-/** The API server is sent elsewhere by it. */
+/** The tests patch this configuration to misdirect the API server. */
 const CONFIGURATION = {
   apiVersion: "admissionregistration.k8s.io/v1",
   kind: "MutatingWebhookConfiguration",
@@ -38,7 +38,7 @@ let installed: Configuration;
 beforeAll(async () => {
   api = await startApiServer();
   await installCrds(api.kubeconfig);
-  // The pods listen where whoever installs says.
+  // The webhook port is an installation option.
   const manifests = installManifests({
     generated: generatedSample(),
     crds: [],
@@ -49,7 +49,7 @@ beforeAll(async () => {
   const env = { PORPOISE_WEBHOOK_PORT: "10250" };
   porpoise = await startModule(api.kubeconfig, { webhooks: true, manifests, env });
   installed = (await kubeOf(api.kubeconfig).get<Configuration>(CONFIGURATION))!;
-  // The Service's part: with nobody behind it, that is what is told.
+  // Give the Service an endpoint, or the doctor would always report that it has none.
   await kubeOf(api.kubeconfig).apply({
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
@@ -72,7 +72,6 @@ afterAll(async () => {
   await api?.stop();
 });
 
-/** Sends the API server elsewhere with what it asks the webhooks. */
 async function lead(change: { readonly url?: string; readonly caBundle?: string }): Promise<void> {
   const webhooks = installed.webhooks.map((webhook) => ({
     ...webhook,
@@ -89,12 +88,12 @@ const doctor = (kubeconfig = api.kubeconfig): Promise<string> =>
     timeoutMs: 120_000,
   });
 
-test("a MySQLCluster passes, and none is made", async () => {
+test("doctor passes a MySQLCluster through the webhooks without creating it", async () => {
   expect(await doctor()).toContain("a MySQLCluster passes the webhooks");
   expect(await kubectl(api.kubeconfig, ["get", "mysqlclusters", "-A", "-o", "name"])).toBe("");
 });
 
-test("who may not make one is told so", async () => {
+test("doctor reports a missing permission to create MySQLClusters", async () => {
   const token = await kubectl(api.kubeconfig, ["-n", "pepr-system", "create", "token", "pepr-porpoise"]);
   const own = JSON.parse(readFileSync(api.kubeconfig, "utf8")) as { users: { user: object }[] };
   const file = join(dirname(api.kubeconfig), "nobody.kubeconfig");
@@ -103,7 +102,7 @@ test("who may not make one is told so", async () => {
   await expect(doctor(file)).rejects.toThrow(/a MySQLCluster could not be tried: .*cannot create resource/);
 });
 
-describe("what is in the way", () => {
+describe("doctor reports", () => {
   test.each<[string, () => Promise<{ readonly url?: string; readonly caBundle?: string }>, string]>([
     [
       "a port that is closed",
@@ -128,13 +127,12 @@ describe("what is in the way", () => {
     expect(said.join("\n")).toContain(`waiting for the webhooks: ${wanted}`);
   });
 
-  test("and when it is gone, it is gone", async () => {
+  test("no problem once the webhook configuration is restored", async () => {
     await lead({});
     expect(await examine(kubeOf(api.kubeconfig), () => undefined)).toBeUndefined();
   });
 });
 
-/** Base64, as a caBundle has it. */
 async function strangersCa(): Promise<string> {
   const other = await testAuthority("somebody else");
   return Buffer.from(other.certificate).toString("base64");

@@ -4,7 +4,7 @@ const KEPT = ["create", "delete", "get", "patch"];
 const NO_OPERATOR = "asked of the Prometheus operator's kinds, which are not here";
 const NO_SNAPSHOTS = "asked of the CSI driver's kinds for snapshots, which are not here";
 
-/** What an account must hold though no request asks for it, and why. */
+/** Permissions that Porpoise needs although no request in the RBAC test uses them, with the reasons. */
 export const HELD: Readonly<Record<string, string>> = {
   "porpoise.dev/mysqlclusters/finalizers update":
     "asked for by the admission plugin OwnerReferencesPermissionEnforcement, where it is on (OpenShift)",

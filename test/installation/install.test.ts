@@ -1,6 +1,6 @@
 /**
- * What docs/install.md applies, on a real API server: the plain manifest, Helm over it, and the removal that
- * leaves clusters and kinds. No node is there; test/e2e/changes/install.test.ts does the same with pods.
+ * Follows docs/install.md on a real API server without nodes: the plain manifest, Helm on top of it, and an
+ * uninstall that keeps clusters and CRDs. test/e2e/changes/install.test.ts does the same with running pods.
  */
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -54,7 +54,6 @@ async function apply(environment: Record<string, string> = {}): Promise<Manifest
   return manifests;
 }
 
-/** Everything of the installation that is there. */
 async function installed(): Promise<string[]> {
   const kinds = [
     "namespace,crd,serviceaccount,clusterrole,clusterrolebinding,role,rolebinding,service,networkpolicy",
@@ -71,7 +70,7 @@ const uninstall = (clusters?: string): Promise<string> =>
     timeoutMs: 120_000,
   });
 
-/** The lines of the page's block; `only`: those with this text. */
+/** Runs the commands of a marked block that contain the text `only`. */
 async function follow(mark: string, only = ""): Promise<void> {
   for (const line of commandsOf(mark).filter((one) => one.includes(only)))
     await run("bash", ["--norc", "-euo", "pipefail", "-c", line.replaceAll("-n retail", "-n default")], {
@@ -84,8 +83,8 @@ async function follow(mark: string, only = ""): Promise<void> {
     });
 }
 
-describe("an installation", () => {
-  test("the API server takes all of it, twice", async () => {
+describe("installation", () => {
+  test("the manifest is accepted and can be applied again", async () => {
     const manifests = await apply();
     const before = await installed();
     expect(before).toHaveLength(manifests.length);
@@ -93,8 +92,8 @@ describe("an installation", () => {
     expect(await installed()).toEqual(before);
   });
 
-  test("restricted pods may be made in its namespace, others not", async () => {
-    // As the page has it after each way of applying them.
+  test("the operator's namespace enforces the restricted Pod Security Standard", async () => {
+    // The manual runs this command after every installation method.
     await follow("kubectl", "pod-security");
     const [admission] = manifestsFor({}).filter(({ kind }) => kind === "Deployment");
     const { template } = admission["spec"] as { template: { spec: { containers: object[] } } };
@@ -107,7 +106,7 @@ describe("an installation", () => {
       });
     const create = (spec: object) =>
       kubectl(api.kubeconfig, ["create", "--dry-run=server", "-f", "-"], pod(spec));
-    // No scheduler and no controllers here: the account's token is not there yet, and of no matter.
+    // No scheduler or token controller runs here, and these fields do not affect the result.
     const own = { ...template.spec, priorityClassName: undefined, serviceAccountName: undefined };
     await ask("-n", "pepr-system", "create", "serviceaccount", "default").catch(() => undefined);
     expect(await create(own)).toContain("pod/p created");
@@ -116,7 +115,7 @@ describe("an installation", () => {
     await expect(create({ ...own, containers: [root] })).rejects.toThrow("violates PodSecurity");
   });
 
-  test("Helm takes it over; what it removes are not the kinds", async () => {
+  test("Helm adopts the objects, and helm uninstall keeps the CRDs", async () => {
     const chart = join(directory, "chart");
     writeChart(chart, manifestsOf, config);
     const where = ["--namespace", "pepr-system"];
@@ -143,7 +142,7 @@ describe("an installation", () => {
     await call("uninstall", "porpoise", ...where);
   });
 
-  test("removal refuses while there are clusters; then it leaves them, and the kinds", async () => {
+  test("uninstall refuses while clusters exist, and keeps them and the CRDs with CLUSTERS=keep", async () => {
     await apply({ PORPOISE_NAMESPACES: "default" });
     await ask("delete", "mutatingwebhookconfigurations,validatingwebhookconfigurations", "pepr-porpoise");
     const shop = JSON.stringify({
@@ -167,7 +166,7 @@ describe("an installation", () => {
     expect(await ask("-n", "default", "get", "mysqlcluster", "-o", "name")).toContain("/shop");
   });
 
-  test("the removal with kubectl, by the page: nothing is left but the kinds, then not even they", async () => {
+  test("the documented kubectl commands remove everything except the CRDs, and then the CRDs", async () => {
     await ask("-n", "default", "delete", "mysqlcluster", "shop");
     await apply({ PORPOISE_NAMESPACES: "default" });
     await follow("remove");
@@ -178,7 +177,7 @@ describe("an installation", () => {
     expect(await ask("get", "crd", "-o", "name")).not.toContain("porpoise.dev");
   });
 
-  test("without clusters nothing has to be said twice, and the next thing to do is told", async () => {
+  test("without clusters, uninstall needs no confirmation and explains how to delete the CRDs", async () => {
     await apply();
     await ask("delete", "mutatingwebhookconfigurations,validatingwebhookconfigurations", "pepr-porpoise");
     expect(await uninstall()).toContain("nothing uses them: kubectl delete crd mysql");

@@ -1,6 +1,6 @@
 /**
- * The installation's running parts against a real API server: the webhooks' certificate is renewed under
- * writes, and a controller whose watches are cut says so.
+ * Tests against a real API server that the webhook certificate is renewed under load, and that stalled
+ * watches fail the controller's liveness probe.
  */
 import {
   mkdirSync,
@@ -59,7 +59,7 @@ afterEach(async () => {
 const storedSecret = () =>
   kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace: NAMESPACE, name: TLS_SECRET });
 
-/** The kubelet's part: the Secret as files, swapped at once. @returns the directory */
+/** Mounts the Secret as the kubelet does, with atomic updates. Returns the directory. */
 function mountSecret(first: { readonly certificate: string; readonly key: string }): string {
   const directory = mkdtempSync(join(tmpdir(), "porpoise-mount-"));
   let version = 0;
@@ -130,7 +130,7 @@ async function trust(...authorities: string[]): Promise<void> {
   }
 }
 
-/** PEM of what is served at the webhooks' port. */
+/** Returns the PEM certificate that the webhook port serves. */
 async function served(): Promise<string> {
   const [configuration] = await configurations();
   const { port, hostname: host } = new URL(configuration?.webhooks[0]?.clientConfig.url ?? "");
@@ -143,7 +143,7 @@ async function served(): Promise<string> {
   });
 }
 
-test("a certificate near its end is renewed under continuous writes: none is refused", async () => {
+test("an expiring webhook certificate is renewed without failing any admission request", async () => {
   const files = pkiIn(api.directory);
   const first = {
     certificate: readFileSync(files.cert("webhooks"), "utf8"),
@@ -152,7 +152,7 @@ test("a certificate near its end is renewed under continuous writes: none is ref
   const mounted = mountSecret(first);
   const env = { SSL_CERT_PATH: join(mounted, "tls.crt"), SSL_KEY_PATH: join(mounted, "tls.key") };
   porpoise = await startModule(api.kubeconfig, { webhooks: true, env });
-  // As an installation made it two months ago.
+  // Start from a certificate that was issued two months ago.
   const old = await makePair(new Date(Date.now() - 61 * DAY_MS), [SERVICE_NAME, "127.0.0.1"]);
   const harness = readFileSync(files.cert("ca"), "utf8");
   await trust(harness, old.authority);
@@ -165,7 +165,7 @@ test("a certificate near its end is renewed under continuous writes: none is ref
   await trust(old.authority);
 
   const writes = dryRuns(api.kubeconfig);
-  // The controller's part, with its account's rights.
+  // Run the renewal with the controller's permissions.
   const lines: string[] = [];
   const line = (_details: object, message: string) => void lines.push(message);
   const certificates = new WebhookCertificates({
@@ -185,7 +185,7 @@ test("a certificate near its end is renewed under continuous writes: none is ref
   const stored = await storedSecret();
   expect((await served()).trim()).toBe(valueOf(stored, "tls.crt").trim());
   expect(lines).toEqual(["made a new certificate for the webhooks"]);
-  // A day later only the new CA is trusted: new connections are made with it alone.
+  // A day later only the new CA is trusted, so new connections must work without the old CA.
   await trust(valueOf(stored, "ca.crt"));
   await sleep(3_000);
   const { answered, refused } = await writes.stop();
@@ -193,13 +193,13 @@ test("a certificate near its end is renewed under continuous writes: none is ref
   expect(answered).toBeGreaterThan(50);
 });
 
-/** Between the controller and the API server: once cut, nothing that a watch needs is answered any more. */
+/** Starts an API proxy that, after `cut()`, stops responding to watches and their list requests. */
 async function cuttable(): Promise<{ readonly url: string; cut(): void }> {
   const files = pkiIn(api.directory);
   const ca = readFileSync(files.cert("ca"));
   const agent = new https.Agent({ keepAlive: true, ca });
   let isCut = false;
-  // Pepr's watches are its client's; ours list fifty at a time. The controller's other requests are neither.
+  // Pepr's watches are identified by their user agent, and the informers' lists by their page size of 50.
   const isOfWatches = ({ headers, url = "" }: http.IncomingMessage): boolean => {
     const { searchParams } = new URL(url, "https://x");
     const isPeprs = headers["user-agent"] === "kubernetes-fluent-client";
@@ -215,7 +215,7 @@ async function cuttable(): Promise<{ readonly url: string; cut(): void }> {
         { agent, method: request.method, headers: request.headers },
         (answer) => {
           response.writeHead(answer.statusCode ?? 502, answer.headers);
-          // Not a pipe: what is cut stays open and says nothing.
+          // Do not pipe: a stalled response must stay open without sending data.
           answer.on("data", (chunk: Buffer) => (isCut && hang ? undefined : response.write(chunk)));
           answer.on("end", () => (isCut && hang ? undefined : response.end()));
         },
@@ -247,7 +247,7 @@ function ask(url: string): Promise<{ readonly status: number; readonly body: str
   });
 }
 
-/** Every watched kind has an object that changes each second: a watch that lives hears of it. */
+/** Changes an object of every watched kind each second, so that every working watch receives events. */
 async function commotion(): Promise<void> {
   const cluster = {
     apiVersion: "porpoise.dev/v1",
@@ -323,7 +323,7 @@ async function commotion(): Promise<void> {
   ends.push(() => clearInterval(timer));
 }
 
-test("watches that are cut fail the liveness probe, though the API server answers everything else", async () => {
+test("stalled watches fail the liveness probe although other API requests succeed", async () => {
   const proxy = await cuttable();
   const env = { PORPOISE_WATCH_LIMIT_SECONDS: "12" };
   porpoise = await startModule(api.kubeconfig, { controller: true, server: proxy.url, env });

@@ -1,7 +1,6 @@
 /**
- * Two chosen namespaces beside a real API server, one of which is deleted with a cluster in it: the other is
- * looked after, the process lives, and the namespace is looked after again when it is back. What
- * docs/security.md says of it.
+ * Deletes one of two watched namespaces while it contains a cluster. As docs/security.md promises, the
+ * controller keeps running, reconciles the other namespace, and resumes when the deleted one is recreated.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import config from "../../package.json";
@@ -13,9 +12,9 @@ import { startModule, type Module } from "../../testkit/apiserver/module";
 import { installCrds, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
 import { waitUntil, sleep } from "../../testkit/waits";
 
-/** Two cores that do other things, too; a refused watch waits up to a minute, a sweep 30 s. */
+/** Allows for a busy machine, up to a minute of watch backoff, and the 30 s resync interval. */
 const PATIENCE_MS = 150_000;
-/** The liveness probe's, shorter than the test. */
+/** The liveness probe's limit for a resync, set shorter than the test. */
 const SWEEP_LIMIT_S = 60;
 
 let api: ApiServer;
@@ -64,41 +63,45 @@ const refused = async (namespace: string) => {
   return new RegExp(`porpoise_namespace_refused\\{namespace="${namespace}"\\} (\\d)`).exec(body)?.[1];
 };
 
-test("one goes with a cluster in it, and comes back", { timeout: 600_000 }, async () => {
-  for (const namespace of ["retail", "web"]) await kube.apply(shop(namespace, "shop"));
-  for (const namespace of ["retail", "web"]) await made(namespace, "shop");
-  expect([await refused("retail"), await refused("web")]).toEqual(["0", "0"]);
+test(
+  "the controller survives the deletion and recreation of a watched namespace",
+  { timeout: 600_000 },
+  async () => {
+    for (const namespace of ["retail", "web"]) await kube.apply(shop(namespace, "shop"));
+    for (const namespace of ["retail", "web"]) await made(namespace, "shop");
+    expect([await refused("retail"), await refused("web")]).toEqual(["0", "0"]);
 
-  // As when the namespace's deletion takes the rights first: it does so in no order.
-  await kube.delete({
-    apiVersion: "rbac.authorization.k8s.io/v1",
-    kind: "RoleBinding",
-    namespace: "retail",
-    name: "pepr-porpoise-watcher",
-  });
-  await kube.delete({ apiVersion: "v1", kind: "Namespace", name: "retail" });
-  await waitUntil("the refusal is seen", async () => (await refused("retail")) === "1", PATIENCE_MS);
-  await kube.apply(shop("web", "other"));
-  await made("web", "other");
-  expect(await refused("web")).toBe("0");
+    // Namespace deletion has no fixed order, so simulate the case where the permissions go first.
+    await kube.delete({
+      apiVersion: "rbac.authorization.k8s.io/v1",
+      kind: "RoleBinding",
+      namespace: "retail",
+      name: "pepr-porpoise-watcher",
+    });
+    await kube.delete({ apiVersion: "v1", kind: "Namespace", name: "retail" });
+    await waitUntil("the refusal is seen", async () => (await refused("retail")) === "1", PATIENCE_MS);
+    await kube.apply(shop("web", "other"));
+    await made("web", "other");
+    expect(await refused("web")).toBe("0");
 
-  // What docs/security.md says an administrator does.
-  const held = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace: "retail", name: "shop" };
-  expect((await kube.get<KubeObject>(held))?.metadata.finalizers).toEqual(["porpoise.dev/cleanup"]);
-  await kube.patch(held, { metadata: { finalizers: null } });
-  const gone = async () =>
-    (await kube.get({ apiVersion: "v1", kind: "Namespace", name: "retail" })) === undefined;
-  await waitUntil("the namespace is gone", gone, PATIENCE_MS);
+    // Remove the finalizer, as docs/security.md tells the administrator to.
+    const held = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace: "retail", name: "shop" };
+    expect((await kube.get<KubeObject>(held))?.metadata.finalizers).toEqual(["porpoise.dev/cleanup"]);
+    await kube.patch(held, { metadata: { finalizers: null } });
+    const gone = async () =>
+      (await kube.get({ apiVersion: "v1", kind: "Namespace", name: "retail" })) === undefined;
+    await waitUntil("the namespace is gone", gone, PATIENCE_MS);
 
-  await sleep((SWEEP_LIMIT_S + 10) * 1_000);
-  expect(await monitor("healthz")).toEqual({ status: 200, body: "ok\n" });
-  expect((await monitor("readyz")).status).toBe(200);
+    await sleep((SWEEP_LIMIT_S + 10) * 1_000);
+    expect(await monitor("healthz")).toEqual({ status: 200, body: "ok\n" });
+    expect((await monitor("readyz")).status).toBe(200);
 
-  const { pid } = porpoise.controller!;
-  await kube.apply(space("retail"));
-  for (const object of accounts(config.pepr, ["retail", "web"])) await kube.apply(object);
-  await kube.apply(shop("retail", "shop"));
-  await made("retail", "shop");
-  await waitUntil("nothing is refused", async () => (await refused("retail")) === "0", PATIENCE_MS);
-  expect([porpoise.controller?.pid, porpoise.controller?.ended()]).toEqual([pid, undefined]);
-});
+    const { pid } = porpoise.controller!;
+    await kube.apply(space("retail"));
+    for (const object of accounts(config.pepr, ["retail", "web"])) await kube.apply(object);
+    await kube.apply(shop("retail", "shop"));
+    await made("retail", "shop");
+    await waitUntil("nothing is refused", async () => (await refused("retail")) === "0", PATIENCE_MS);
+    expect([porpoise.controller?.pid, porpoise.controller?.ended()]).toEqual([pid, undefined]);
+  },
+);

@@ -1,7 +1,4 @@
-/**
- * Another module of Pepr in the same namespace, on a real API server: Porpoise comes and goes, and it notices
- * neither.
- */
+/** Installing and removing Porpoise must not affect another Pepr module in the same namespace. */
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { dump } from "js-yaml";
@@ -26,7 +23,7 @@ beforeAll(async () => {
 });
 afterAll(() => api?.stop());
 
-/** Lines of docs/install.md as a user types them. */
+/** Runs commands from docs/install.md. */
 async function type(lines: readonly string[]): Promise<void> {
   expect(lines.length).toBeGreaterThan(0);
   const home = dirname(api.kubeconfig);
@@ -37,13 +34,13 @@ async function type(lines: readonly string[]): Promise<void> {
     });
 }
 
-/** As Pepr makes them: no word of seccomp. */
+/** Like the pods that Pepr generates, this one has no seccomp profile. */
 const pod = {
   containers: [{ name: "server", image: "uds-core", securityContext: { runAsNonRoot: true } }],
 };
 const labels = { app: "pepr-uds-core" };
 
-test("its pods can be made again, and it is there when Porpoise was removed by the page", async () => {
+test("another Pepr module can still create pods after installation, and survives the documented removal", async () => {
   const manifests = installManifests({
     generated: generatedSample(),
     crds: readCrds(),

@@ -1,4 +1,4 @@
-/** `npm i` in an empty folder, from a file and from a git address: what is there, and that it runs. */
+/** Installs the npm package from a file and from a git URL, and checks its contents and commands. */
 import { readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -9,7 +9,7 @@ import { installPackage, packCheckout, type InstalledPackage } from "../../testk
 const LIMIT_MS = 3_600_000;
 const MOST_BYTES = 3_000_000;
 
-/** Nothing but the package, which brings its commands and leaves Pepr's alone. */
+/** The package must have no dependencies and provide only its own commands, not Pepr's. */
 async function expectWhole({ folder, type }: InstalledPackage): Promise<void> {
   const modules = join(folder, "node_modules");
   expect(readdirSync(modules).filter((name) => !name.startsWith("."))).toEqual(["porpoise"]);
@@ -23,13 +23,13 @@ async function expectWhole({ folder, type }: InstalledPackage): Promise<void> {
   expect(readFileSync(join(modules, "porpoise/dist/cli/licences.txt"), "utf8")).toContain("js-yaml");
   expect(await type("npx porpoise version --client")).toMatch(/^\d+\.\d+\.\d+\n$/);
   expect(await type("npx kubectl-porpoise help")).toContain("switchover");
-  // What anybody may apply is what it installs.
+  // The shipped manifest is exactly what the install command applies.
   await type("npx porpoise install --dry-run | cmp - node_modules/porpoise/dist/porpoise.yaml");
   expect(await type("npx porpoise install --dry-run --namespaces=retail")).toContain("namespace: retail");
 }
 
-describe("npm i, in an empty folder", () => {
-  test("from the file that npm pack makes", { timeout: LIMIT_MS }, async () => {
+describe("npm install in an empty folder", () => {
+  test("installs a working package from the npm pack tarball", { timeout: LIMIT_MS }, async () => {
     const file = await packCheckout();
     expect(statSync(file).size).toBeLessThan(MOST_BYTES);
     const installed = await installPackage(file);
@@ -37,7 +37,7 @@ describe("npm i, in an empty folder", () => {
     for (const folder of [dirname(file), installed.folder]) rmSync(folder, { recursive: true });
   });
 
-  test("from a git address, which npm builds by itself", { timeout: LIMIT_MS }, async () => {
+  test("builds and installs a working package from a git URL", { timeout: LIMIT_MS }, async () => {
     const installed = await installPackage(`git+file://${CHECKOUT}`);
     await expectWhole(installed);
     rmSync(installed.folder, { recursive: true });

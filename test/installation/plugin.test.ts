@@ -1,6 +1,6 @@
 /**
- * `kubectl porpoise` as one file, beside a real API server: with the rights of examples/policies/tenant.yaml
- * `status` shows all but what it names, and admission answers `explain`.
+ * Runs the bundled `kubectl porpoise` against a real API server with the permissions of
+ * examples/policies/tenant.yaml. Commands show what the tenant may see and list what they omit.
  */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -43,7 +43,6 @@ interface Answer {
   readonly code: number;
 }
 
-/** As ann, who is of the tenant's group. */
 async function ann(...line: readonly string[]): Promise<Answer> {
   const who = ["--as=ann", "--as-group=retail-developers", `--kubeconfig=${installation.api.kubeconfig}`];
   const [verb = "", ...words] = line;
@@ -62,7 +61,7 @@ async function ann(...line: readonly string[]): Promise<Answer> {
   );
 }
 
-test("a tenant sees his cluster, and which line he may not see", async () => {
+test("status shows a tenant's cluster and lists what is hidden by missing permissions", async () => {
   const { out, err, code } = await ann("status", "shop");
   expect([err, code]).toEqual(["", 0]);
   expect(out).toMatch(/^Status +Ready, 3\/3 instances serve/m);
@@ -71,14 +70,14 @@ test("a tenant sees his cluster, and which line he may not see", async () => {
   expect((await ann("status")).out).toMatch(/^shop +Ready/m);
 });
 
-test("what he may not see elsewhere is refused in one line", async () => {
+test("status in a forbidden namespace prints a one-line error", async () => {
   const { err, code } = await ann("status", "shop", "-n", "default");
   expect(err).toMatch(/^error: cannot get MySQLCluster default\/shop: .*forbidden.*\n$/);
   expect(code).toBe(3);
   expect((await ann("status", "-A")).code).toBe(3);
 });
 
-test("versions: what is not his to know is not known", async () => {
+test("version reports forbidden components as unknown", async () => {
   const { out, code } = await ann("version", "shop");
   expect(out).toMatch(/^Kubernetes +v1\./m);
   expect(out).toMatch(/^controller +not known: .*forbidden/m);
@@ -86,7 +85,7 @@ test("versions: what is not his to know is not known", async () => {
   expect(code).toBe(0);
 });
 
-test("admission says what a value would do, and nothing is changed", async () => {
+test("explain shows admission's response to a value without changing the cluster", async () => {
   const { out } = await ann("explain", "max_connections=900", "shop");
   expect(out).toMatch(/accepts the change:\n {2}plan: online: .*max_connections/);
   expect((await ann("explain", "max_connections=0", "shop")).out).toMatch(
@@ -97,7 +96,7 @@ test("admission says what a value would do, and nothing is changed", async () =>
   expect(shop?.spec.config).toBeUndefined();
 });
 
-test("a report has what he may see, and names the rest", async () => {
+test("report lists what it omits because of missing permissions", async () => {
   const file = join(installation.api.directory, "report.tar.gz");
   const { out, code } = await ann("report", "shop", `--file=${file}`);
   expect(out).toContain("without Pods: you have no right to them");

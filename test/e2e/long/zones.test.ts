@@ -1,4 +1,4 @@
-/** Commits in two zones, and a pool whose size is an object of its own. */
+/** Tests commits that must reach two zones, and a pool that is scaled through its MySQLReadPool. */
 import { afterAll, describe, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
 import { readCluster, readPods } from "../../../testkit/cluster/read";
@@ -12,7 +12,7 @@ import { noteGap } from "../silence";
 
 const VOTERS = instancesOf(SHOP, 3);
 
-/** What Kubernetes does from 1.35 on. */
+/** Labels the pods with their zones, as Kubernetes 1.35 and later do automatically. */
 async function placeIn(zones: Readonly<Record<string, string>>): Promise<void> {
   for (const [instance, zone] of Object.entries(zones))
     await kubectl([
@@ -34,46 +34,48 @@ async function withoutPool(): Promise<void> {
 
 const sizeOfPool = async () => (await readCluster(SHOP))?.spec.readReplicas?.[0]?.instances ?? 1;
 
-describe("zones and pools under eight writers", () => {
+describe("zones and pools under load", () => {
   afterAll(async () => {
     await withoutPool();
     await patchSpec(SHOP, { failover: { zones: null } });
     await wholeShop();
   }, 2 * WHOLE_MS);
 
-  scenario("each commit is in two zones; while the other one is away, writes go on if they may", () =>
-    underWriters({ writers: 8 }, async (writers) => {
-      const { primary = "" } = leadershipOf(await wholeShop());
-      const [near = "", far = ""] = VOTERS.filter((name) => name !== primary);
-      const planned = Date.now();
-      await switchTo(SHOP, near);
-      await wholeShop();
-      noteGap("switchover beside zones", writers, planned);
+  scenario(
+    "with zones: preferred, commits reach two zones, and writes continue while the second zone is down",
+    () =>
+      underWriters({ writers: 8 }, async (writers) => {
+        const { primary = "" } = leadershipOf(await wholeShop());
+        const [near = "", far = ""] = VOTERS.filter((name) => name !== primary);
+        const planned = Date.now();
+        await switchTo(SHOP, near);
+        await wholeShop();
+        noteGap("switchover beside zones", writers, planned);
 
-      const asked = Date.now();
-      await placeIn({ [primary]: "a", [near]: "a", [far]: "b" });
-      await patchSpec(SHOP, { failover: { zones: "preferred" } });
-      await keeps("kept");
-      noteGap("commits in two zones from now on", writers, asked);
+        const asked = Date.now();
+        await placeIn({ [primary]: "a", [near]: "a", [far]: "b" });
+        await patchSpec(SHOP, { failover: { zones: "preferred" } });
+        await keeps("kept");
+        noteGap("commits in two zones from now on", writers, asked);
 
-      const lost = Date.now();
-      const node = (await readPods(SHOP)).find(({ instance }) => instance === far)?.node ?? "";
-      await nodeDown(node);
-      try {
-        await keeps("suspended");
-        const { status } = (await readCluster(SHOP)) ?? {};
-        expect(status?.primary).toBe(near);
-      } finally {
-        await nodeUp(node);
-      }
-      await lookAt();
-      await placeIn({ [far]: "b" }).catch(() => undefined);
-      await keeps("kept");
-      noteGap("the other zone is away (preferred)", writers, lost);
-    }),
+        const lost = Date.now();
+        const node = (await readPods(SHOP)).find(({ instance }) => instance === far)?.node ?? "";
+        await nodeDown(node);
+        try {
+          await keeps("suspended");
+          const { status } = (await readCluster(SHOP)) ?? {};
+          expect(status?.primary).toBe(near);
+        } finally {
+          await nodeUp(node);
+        }
+        await lookAt();
+        await placeIn({ [far]: "b" }).catch(() => undefined);
+        await keeps("kept");
+        noteGap("the other zone is away (preferred)", writers, lost);
+      }),
   );
 
-  scenario("a pool has the size of its MySQLReadPool", () =>
+  scenario("kubectl scale on a MySQLReadPool resizes its pool", () =>
     underWriters({ writers: 8 }, async (writers) => {
       const at = Date.now();
       await patchSpec(SHOP, { readReplicas: [{ name: "reports" }] });
