@@ -25,7 +25,7 @@ export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Pr
   const until = (what: string, isSo: () => Promise<boolean>) => waitUntil(what, isSo, patienceMs);
 
   await apply(ours("MySQLBackupStore", "main"), { gcs: { bucket: "mysql" } });
-  await until("the store to be looked at", async () => (await jobs(/^main-/)).length > 0);
+  await until("the store's health check Job", async () => (await jobs(/^main-/)).length > 0);
   await kube.patch(ours("MySQLCluster", "shop"), { spec: { backup: { stores: STORES } } });
   const template = { expires: "1s" };
   await apply(ours("MySQLBackupSchedule", "first"), {
@@ -65,7 +65,7 @@ export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Pr
     (await kube.list<KubeObject>({ apiVersion, kind, namespace }))
       .map(({ metadata }) => metadata.name)
       .filter((name) => name.startsWith("again-"));
-  await until("the second cluster gone", async () => {
+  await until("the second cluster to be deleted", async () => {
     // This API server has no garbage collector.
     if ((await named("StatefulSet", "apps/v1")).length === 0)
       for (const name of await named("Pod", "v1"))

@@ -171,19 +171,19 @@ describe("the Helm chart", () => {
   });
 
   test.each([
-    ["an unknown name", { replicas: 3 }, "replicas"],
-    ["another type", { admission: { replicas: "two" } }, "replicas"],
-    ["a namespace that is none", { watchNamespaces: ["Retail"] }, "watchNamespaces"],
+    ["an unknown key", { replicas: 3 }, "replicas"],
+    ["a value of the wrong type", { admission: { replicas: "two" } }, "replicas"],
+    ["an invalid namespace name", { watchNamespaces: ["Retail"] }, "watchNamespaces"],
     ["Porpoise's own namespace", { watchNamespaces: ["pepr-system"] }, "watchNamespaces"],
     ["a tag in the repository's name", { image: { repository: "a/b:1" } }, "repository"],
-    ["a digest that is none", { image: { digest: "sha256:1" } }, "digest"],
-    ["a port that is root's", { webhook: { port: 443 } }, "port"],
+    ["an invalid digest", { image: { digest: "sha256:1" } }, "digest"],
+    ["a privileged port", { webhook: { port: 443 } }, "port"],
     [
-      "an address without its network",
+      "an address without a prefix length",
       { networkPolicy: { apiServerAddresses: ["10.0.0.1"] } },
       "apiServerAddresses",
     ],
-    ["a certificate of one's own without its CA", { webhook: { existingSecret: "own-tls" } }, "caBundle"],
+    ["a user-provided certificate without a CA", { webhook: { existingSecret: "own-tls" } }, "caBundle"],
   ])("rejects %s", async (_what, values, name) => {
     await expect(render(values)).rejects.toThrow(name);
   });

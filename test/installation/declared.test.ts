@@ -34,7 +34,7 @@ async function untilReady(count: number): Promise<void> {
     const [other] = all.filter(({ status }) => status?.phase !== "Ready");
     return ready >= count
       ? { value: ready }
-      : `${ready} are; ${other?.metadata.name ?? ""}: ${said(other?.status)}`;
+      : `${ready} Ready; ${other?.metadata.name ?? ""}: ${said(other?.status)}`;
   });
 }
 
@@ -65,7 +65,7 @@ test(
       counts.set(name, (counts.get(name) ?? 0) + 1);
     }
     const often = [...counts].filter(([, count]) => count > 9);
-    const memory = `${Math.round(after.controller.peakBytes / 2 ** 20)} MiB at most`;
+    const memory = `${Math.round(after.controller.peakBytes / 2 ** 20)} MiB peak`;
     console.log(`${COUNT} users: applied in ${appliedMs} ms, Ready after ${after.at - before.at} ms`);
     console.log(
       `CPU: controller ${seconds("controller")} s (${memory}), admission ${seconds("admission")} s, API server ${seconds("apiserver")} s`,
@@ -108,11 +108,15 @@ test(
   async () => {
     const ref = { apiVersion: "v1", kind: "Secret", namespace: NAMESPACE, name: "u7-mysql" };
     await installation.kube.patch(ref, { stringData: { password: "edited" } });
-    await waitFor("the address with it", { deadlineMs: PATIENCE_MS, everyMs: 250 }, async () => {
-      const secret = await installation.kube.get<Secret>(ref);
-      const uri = Buffer.from(secret?.data?.["uri"] ?? "", "base64").toString();
-      return uri.includes(":edited@") ? { value: uri } : "the former one";
-    });
+    await waitFor(
+      "the URI to contain the new password",
+      { deadlineMs: PATIENCE_MS, everyMs: 250 },
+      async () => {
+        const secret = await installation.kube.get<Secret>(ref);
+        const uri = Buffer.from(secret?.data?.["uri"] ?? "", "base64").toString();
+        return uri.includes(":edited@") ? { value: uri } : "the URI still has the previous password";
+      },
+    );
     const theirs = { apiVersion: "v1", kind: "Secret", metadata: { name: "theirs", namespace: NAMESPACE } };
     await installation.kube.apply({ ...theirs, stringData: { password: "a secret" } } as KubeObject);
     await installation.kube.apply(user("curious", { password: { secretName: "theirs" } }));
@@ -133,7 +137,7 @@ test(
       names.map((name) => installation.kube.apply(user(name, { name: "twin" }))),
     );
     const refused = made.flatMap((one) => (one.status === "rejected" ? [String(one.reason)] : []));
-    await waitFor("a word to both", { deadlineMs: PATIENCE_MS, everyMs: 250 }, async () => {
+    await waitFor("a result for both users", { deadlineMs: PATIENCE_MS, everyMs: 250 }, async () => {
       const there = (await users()).filter(({ metadata }) => names.includes(metadata.name));
       const ready = there.filter(({ status }) => status?.phase === "Ready");
       const told = there.flatMap(({ status }) => (status?.phase === "Failed" ? said(status) : []));
@@ -149,7 +153,7 @@ test(
   async () => {
     for (const { metadata } of await users())
       await installation.kube.delete({ ...user(metadata.name), name: metadata.name, namespace: NAMESPACE });
-    await waitFor("the end of all", { deadlineMs: PATIENCE_MS, everyMs: 500 }, async () => {
+    await waitFor("all users to be deleted", { deadlineMs: PATIENCE_MS, everyMs: 500 }, async () => {
       const left = (await users()).length;
       return left === 0 ? { value: left } : `${left} are left`;
     });

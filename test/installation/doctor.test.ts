@@ -105,7 +105,7 @@ test("doctor reports a missing permission to create MySQLClusters", async () => 
 describe("doctor reports", () => {
   test.each<[string, () => Promise<{ readonly url?: string; readonly caBundle?: string }>, string]>([
     [
-      "a port that is closed",
+      "a blocked webhook port",
       async () => ({ url: `https://127.0.0.1:${(silent.address() as AddressInfo).port}/mutate` }),
       "port 3000 of the admission pods is closed to the API server",
     ],
@@ -115,7 +115,7 @@ describe("doctor reports", () => {
       "the Service leads to no admission pod",
     ],
     [
-      "a certificate of an unknown CA",
+      "a certificate from an unknown CA",
       async () => ({ caBundle: await strangersCa() }),
       "the API server does not trust the webhooks' certificate",
     ],

@@ -1,13 +1,13 @@
 const all = (kind: string, verbs: readonly string[], why: string): Record<string, string> =>
   Object.fromEntries(verbs.map((verb) => [`${kind} ${verb}`, why]));
 const KEPT = ["create", "delete", "get", "patch"];
-const NO_OPERATOR = "asked of the Prometheus operator's kinds, which are not here";
-const NO_SNAPSHOTS = "asked of the CSI driver's kinds for snapshots, which are not here";
+const NO_OPERATOR = "needed with the Prometheus Operator's CRDs, which the test does not install";
+const NO_SNAPSHOTS = "needed with the CSI snapshot CRDs, which the test does not install";
 
 /** Permissions that Porpoise needs although no request in the RBAC test uses them, with the reasons. */
 export const HELD: Readonly<Record<string, string>> = {
   "porpoise.dev/mysqlclusters/finalizers update":
-    "asked for by the admission plugin OwnerReferencesPermissionEnforcement, where it is on (OpenShift)",
+    "required where OwnerReferencesPermissionEnforcement is enabled, as on OpenShift",
   ...Object.fromEntries(
     [
       ...[
@@ -19,28 +19,28 @@ export const HELD: Readonly<Record<string, string>> = {
       ...["rbac.authorization.k8s.io/roles", "rbac.authorization.k8s.io/rolebindings"],
     ].map((kind) => [
       `${kind} delete`,
-      "asked for by the same plugin of whoever gives an object its owner back (restricted.test.ts)",
+      "required by OwnerReferencesPermissionEnforcement to restore an owner reference",
     ]),
   ),
   ...all(
     "porpoise.dev/mysqlusers",
     ["create", "delete", "get"],
-    "a restore of single databases makes an account for itself, and there is none here",
+    "a restore of individual databases creates a temporary account",
   ),
   ...all("monitoring.coreos.com/podmonitors", KEPT, NO_OPERATOR),
   ...all("monitoring.coreos.com/prometheusrules", KEPT, NO_OPERATOR),
   ...all("snapshot.storage.k8s.io/volumesnapshotclasses", ["list"], NO_SNAPSHOTS),
   ...all("snapshot.storage.k8s.io/volumesnapshots", ["create", "delete", "get", "list"], NO_SNAPSHOTS),
-  "porpoise.dev/mysqlreadpools get": "of a pool that scales by load, and there is none here",
-  "porpoise.dev/mysqlreadpools/status patch": "the same",
-  "pods/resize patch": "asked for where a kubelet says what a container has: there is none here",
-  "batch/jobs list": "where no image has the programs: whether a Job still runs on a ConfigMap with them",
+  "porpoise.dev/mysqlreadpools get": "needed for autoscaled pools",
+  "porpoise.dev/mysqlreadpools/status patch": "needed for autoscaled pools",
+  "pods/resize patch": "in-place resizing needs a kubelet, which the test does not run",
+  "batch/jobs list": "checks whether a Job still uses a bundle ConfigMap",
   "authorization.k8s.io/localsubjectaccessreviews create":
-    "for a replica cluster or a clone in another namespace (access.test.ts)",
-  "resourcequotas list": "before a volume grows",
-  "events get": "an event that was told within the hour is counted up",
-  "events list": "where Kubernetes makes no pod of a StatefulSet, nothing else says why",
-  "pepr.dev/peprstores create": "whichever process is there first makes Pepr's store",
-  "pepr.dev/peprstores get": "of Pepr's second store, which it makes when something is scheduled",
-  "pepr.dev/peprstores patch": "Pepr writes its store when something is kept in it",
+    "needed for a replica cluster or a clone in another namespace",
+  "resourcequotas list": "checked before a volume is expanded",
+  "events get": "increments the count of an event that recurs within an hour",
+  "events list": "only events explain why a StatefulSet cannot create its pod",
+  "pepr.dev/peprstores create": "whichever process starts first creates Pepr's store",
+  "pepr.dev/peprstores get": "Pepr reads a second store if a module has scheduled tasks",
+  "pepr.dev/peprstores patch": "Pepr writes its store when a module saves a value in it",
 };

@@ -158,7 +158,7 @@ describe("installation", () => {
     const printed = await uninstall("keep");
     expect(printed).toContain("stays: MySQLCluster default/shop");
     await waitUntil(
-      "the namespace gone",
+      "the namespace to be deleted",
       async () => !(await ask("get", "namespace", "-o", "name")).includes("pepr"),
       60_000,
     );

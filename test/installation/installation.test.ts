@@ -158,7 +158,7 @@ test("an expiring webhook certificate is renewed without failing any admission r
   await trust(harness, old.authority);
   await store(old.leaf.certificate, old.leaf.key, old.authority);
   await waitUntil(
-    "the old certificate is served",
+    "the old certificate to be served",
     async () => (await served()).trim() === old.leaf.certificate.trim(),
     30_000,
   );
@@ -178,7 +178,7 @@ test("an expiring webhook certificate is renewed without failing any admission r
   certificates.start();
   ends.push(() => certificates.stop());
   await waitUntil(
-    "another certificate is served",
+    "a new certificate to be served",
     async () => (await served()).trim() !== old.leaf.certificate.trim(),
     90_000,
   );
@@ -333,7 +333,7 @@ test("stalled watches fail the liveness probe although other API requests succee
   expect(await ask(healthz)).toEqual({ status: 200, body: "ok\n" });
   proxy.cut();
   const reason = "nothing heard of cache of MySQLCluster for";
-  await waitUntil("the probe fails", async () => (await ask(healthz)).body.includes(reason));
+  await waitUntil("the probe to fail", async () => (await ask(healthz)).body.includes(reason));
   const { status, body } = await ask(healthz);
   expect(status).toBe(503);
   expect(body).toContain("though the API server answers");

@@ -79,7 +79,11 @@ test(
       name: "pepr-porpoise-watcher",
     });
     await kube.delete({ apiVersion: "v1", kind: "Namespace", name: "retail" });
-    await waitUntil("the refusal is seen", async () => (await refused("retail")) === "1", PATIENCE_MS);
+    await waitUntil(
+      "the metric to report the denied access",
+      async () => (await refused("retail")) === "1",
+      PATIENCE_MS,
+    );
     await kube.apply(shop("web", "other"));
     await made("web", "other");
     expect(await refused("web")).toBe("0");
@@ -90,7 +94,7 @@ test(
     await kube.patch(held, { metadata: { finalizers: null } });
     const gone = async () =>
       (await kube.get({ apiVersion: "v1", kind: "Namespace", name: "retail" })) === undefined;
-    await waitUntil("the namespace is gone", gone, PATIENCE_MS);
+    await waitUntil("the namespace to be deleted", gone, PATIENCE_MS);
 
     await sleep((SWEEP_LIMIT_S + 10) * 1_000);
     expect(await monitor("healthz")).toEqual({ status: 200, body: "ok\n" });
@@ -101,7 +105,7 @@ test(
     for (const object of accounts(config.pepr, ["retail", "web"])) await kube.apply(object);
     await kube.apply(shop("retail", "shop"));
     await made("retail", "shop");
-    await waitUntil("nothing is refused", async () => (await refused("retail")) === "0", PATIENCE_MS);
+    await waitUntil("the metric to clear", async () => (await refused("retail")) === "0", PATIENCE_MS);
     expect([porpoise.controller?.pid, porpoise.controller?.ended()]).toEqual([pid, undefined]);
   },
 );

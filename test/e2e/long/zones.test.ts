@@ -22,9 +22,9 @@ async function placeIn(zones: Readonly<Record<string, string>>): Promise<void> {
 }
 
 const keeps = (is: string): Promise<void> =>
-  waitFor(`the primary's word: ${is}`, { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
+  waitFor(`the primary to report secondZone as ${is}`, { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
     const { secondZone } = await leaderOf(SHOP);
-    return secondZone?.is === is ? { value: undefined } : `it says ${JSON.stringify(secondZone)}`;
+    return secondZone?.is === is ? { value: undefined } : `secondZone is ${JSON.stringify(secondZone)}`;
   });
 
 async function withoutPool(): Promise<void> {
@@ -50,13 +50,13 @@ describe("zones and pools under load", () => {
         const planned = Date.now();
         await switchTo(SHOP, near);
         await wholeShop();
-        noteGap("switchover beside zones", writers, planned);
+        noteGap("baseline switchover for zones", writers, planned);
 
         const asked = Date.now();
         await placeIn({ [primary]: "a", [near]: "a", [far]: "b" });
         await patchSpec(SHOP, { failover: { zones: "preferred" } });
         await keeps("kept");
-        noteGap("commits in two zones from now on", writers, asked);
+        noteGap("two-zone commits enabled", writers, asked);
 
         const lost = Date.now();
         const node = (await readPods(SHOP)).find(({ instance }) => instance === far)?.node ?? "";
@@ -71,7 +71,7 @@ describe("zones and pools under load", () => {
         await lookAt();
         await placeIn({ [far]: "b" }).catch(() => undefined);
         await keeps("kept");
-        noteGap("the other zone is away (preferred)", writers, lost);
+        noteGap("second zone down (preferred)", writers, lost);
       }),
   );
 
@@ -86,7 +86,7 @@ describe("zones and pools under load", () => {
       const pool = [0, 1].map((n) => names.poolInstance(SHOP.name, "reports", n));
       await awaitMembers(SHOP, { members: [...VOTERS, ...pool], voters: VOTERS }, 2 * WHOLE_MS);
       expect(await sizeOfPool()).toBe(2);
-      noteGap("a pool grows by its scale", writers, at);
+      noteGap("pool scaled out", writers, at);
       await withoutPool();
       await awaitMembers(SHOP, { members: VOTERS }, 2 * WHOLE_MS);
     }),
