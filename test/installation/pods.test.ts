@@ -1,6 +1,6 @@
 /**
- * What users put into pods, on a real API server: it takes all of it, stores it in words of its own, and a
- * webhook writes into it. The controller then comes to rest.
+ * A real API server normalises the user's pod settings, and a mutating webhook adds to them. The controller
+ * must not treat either as drift.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
@@ -12,7 +12,7 @@ import { installCrds, kubeOf, startApiServer, type ApiServer } from "../../testk
 import { waitUntil } from "../../testkit/waits";
 
 const PATIENCE_MS = 150_000;
-/** Two sweeps: what looks changed is applied again in each. */
+/** Covers two periodic resyncs, each of which reapplies any object that appears changed. */
 const REST_MS = 70_000;
 const namespace = "retail";
 
@@ -23,7 +23,7 @@ let mesh: Mesh;
 
 const sets = () => kube.list<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace });
 
-/** As people write it: with what Kubernetes stores otherwise, or not at all. */
+/** Includes values that Kubernetes normalises or drops. */
 const pod = {
   ...{ runtimeClassName: "kata", dnsConfig: { searches: ["corp.example"], options: [{ name: "ndots" }] } },
   securityContext: { supplementalGroups: [4], sysctls: [] },
@@ -66,7 +66,7 @@ beforeAll(async () => {
   mesh = await startMesh({ host: "127.0.0.1", namespace, image: "mesh:1" });
   await kube.apply(mesh.configuration);
   porpoise = await startModule(api.kubeconfig, { controller: true });
-  kube = kubeOf(api.kubeconfig); // The API server has closed what was idle so long.
+  kube = kubeOf(api.kubeconfig); // The API server has closed the idle connections.
 }, 600_000);
 
 afterAll(async () => {
@@ -75,7 +75,7 @@ afterAll(async () => {
   mesh?.close();
 });
 
-test("all of it is taken, the webhook's part too, and nothing is applied at rest", async () => {
+test("custom pod settings and an injected sidecar are accepted and cause no repeated applies", async () => {
   const spec = { pod, overrides: [{ ordinals: [2], resources: { requests: { memory: "2Gi" } } }] };
   const metadata = { name: "shop", namespace };
   await kube.apply({ apiVersion: API_VERSION, kind: "MySQLCluster", metadata, spec } as never);
@@ -86,7 +86,7 @@ test("all of it is taken, the webhook's part too, and nothing is applied at rest
     expect(containers.map(({ name }) => name)).toEqual(["mysql", "shipper", "mesh"]);
     expect(initContainers.map(({ name }) => name)).toEqual(["porpoise", "first"]);
   }
-  // What was noted of the first apply may still be fresh.
+  // Wait for the cached result of the first apply to expire.
   await new Promise((done) => setTimeout(done, REST_MS / 2));
   const [before, written] = [await sets(), mesh.written.length];
   await new Promise((done) => setTimeout(done, REST_MS));

@@ -1,6 +1,6 @@
 /**
- * examples/policies on a real API server: they let pass what Porpoise does, and refuse what its accounts
- * could do besides.
+ * Tests examples/policies on a real API server. The policies must allow what Porpoise does and deny other
+ * uses of its service accounts.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ import { sample, settings } from "../../testkit/controller/fakes";
 import { installCrds, kubectl, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
 import { waitUntil } from "../../testkit/waits";
 
-/** Two cores that do other things, too. */
+/** Generous enough for two busy cores. */
 const PATIENCE_MS = 150_000;
 const namespace = "retail";
 const CONTROLLER = "system:serviceaccount:pepr-system:pepr-porpoise-watcher";
@@ -32,7 +32,7 @@ interface Set extends KubeObject {
 const examples = (name: string): KubeObject[] =>
   loadAll(readFileSync(join(CHECKOUT, "examples", "policies", name), "utf8")) as KubeObject[];
 
-/** What the API server says to this account's wish, which is not carried out. */
+/** Dry-runs a request as the account. Returns "accepted" or the error. */
 const asked = (account: string, verb: "create" | "replace", object: object): Promise<string> =>
   kubectl(
     api.kubeconfig,
@@ -43,7 +43,7 @@ const asked = (account: string, verb: "create" | "replace", object: object): Pro
     (error: unknown) => String(error),
   );
 
-/** As the controller made it, under a name that is free. */
+/** Returns a StatefulSet that the controller created, under an unused name. */
 async function ownSet(): Promise<Set> {
   const [set] = await kube.list<Set>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace });
   if (!set) throw new Error("the controller has made no StatefulSet");
@@ -64,7 +64,7 @@ beforeAll(async () => {
   for (const file of ["tenant.yaml", "controller.yaml", "endpointslices.yaml", "accounts.yaml"])
     for (const object of examples(file)) await kube.apply(object);
   porpoise = await startModule(api.kubeconfig, { controller: true });
-  kube = kubeOf(api.kubeconfig); // The API server has closed what was idle so long.
+  kube = kubeOf(api.kubeconfig); // The API server has closed the idle connections.
   const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "probe", namespace }, type: "probe" };
   const isInForce = async () =>
     (await asked(CONTROLLER, "create", secret)).includes("porpoise-controller-secrets");
@@ -79,13 +79,13 @@ afterAll(async () => {
   await api?.stop();
 });
 
-test("a cluster is made under them", async () => {
+test("the example policies allow the controller to create a cluster", async () => {
   const query = { apiVersion: "apps/v1", kind: "StatefulSet", namespace };
   await waitUntil("its StatefulSets", async () => (await kube.list(query)).length === 4, PATIENCE_MS);
   expect(await asked(CONTROLLER, "create", await ownSet())).toBe("taken");
 });
 
-describe("the controller's account makes no StatefulSet", () => {
+describe("the controller's service account cannot create a StatefulSet", () => {
   test.each<{ name: string; change: object; says: string }>([
     {
       name: "with the node's files",
@@ -100,7 +100,7 @@ describe("the controller's account makes no StatefulSet", () => {
       says: "no privileges",
     },
   ])("$name", async ({ change, says }) => {
-    // Volumes are mounted by the containers: none are left where they are others.
+    // Replace the containers, because their mounts would refer to volumes that a case removes.
     const bare = {
       containers: [{ name: "x", image: "x", securityContext: { allowPrivilegeEscalation: false } }],
     };
@@ -108,7 +108,7 @@ describe("the controller's account makes no StatefulSet", () => {
     expect(await asked(CONTROLLER, "create", set)).toContain(says);
   });
 
-  test("in Kubernetes' own namespace", async () => {
+  test("in kube-system", async () => {
     const { metadata, ...set } = await ownSet();
     const elsewhere = { ...set, metadata: { ...metadata, namespace: "kube-system" } };
     expect(await asked(CONTROLLER, "create", elsewhere)).toContain("in a namespace of Kubernetes");
@@ -131,8 +131,8 @@ describe("the controller's account makes no StatefulSet", () => {
   });
 });
 
-describe("Jobs of backups", () => {
-  /** As the controller made it, under a name that is free. */
+describe("backup Jobs", () => {
+  /** Returns a Job that the controller created, under an unused name. */
   async function ownJob(change: object = {}): Promise<object> {
     const [job] = await kube.list<Set>({ apiVersion: "batch/v1", kind: "Job", namespace });
     if (!job) throw new Error("the controller has made no Job");
@@ -142,7 +142,7 @@ describe("Jobs of backups", () => {
     return { apiVersion: "batch/v1", kind: "Job", metadata, spec: { template: { spec } } };
   }
 
-  test("are made under them", async () => {
+  test("are allowed by the example policies", async () => {
     const metadata = { name: "shared", namespace };
     const spec = { s3: { bucket: "nobody-looks", endpoint: "http://127.0.0.1:1" } };
     await kube.apply({ apiVersion: API_VERSION, kind: "MySQLBackupStore", metadata, spec } as KubeObject);
@@ -175,12 +175,12 @@ describe("Jobs of backups", () => {
       change: { serviceAccountName: "vault" },
       says: "may read no Secret",
     },
-  ])("but none $name", async ({ change, says }) => {
+  ])("are denied $name", async ({ change, says }) => {
     expect(await asked(CONTROLLER, "create", await ownJob(change))).toContain(says);
   });
 });
 
-test("the Deployment of an archive is made under them, but none with the node's files", async () => {
+test("the archive Deployment is allowed, but not with a hostPath volume", async () => {
   const input = {
     cluster: sample(),
     clusterId: "5e0c0000-0000-4000-8000-000000000001",
@@ -194,7 +194,7 @@ test("the Deployment of an archive is made under them, but none with the node's 
   expect(await asked(CONTROLLER, "create", JSON.parse(text) as object)).toContain("nothing of their node");
 });
 
-test("the controller's account changes no pod", async () => {
+test("the controller's service account cannot change a pod's image", async () => {
   const metadata = { name: "other", namespace };
   const pod = { apiVersion: "v1", kind: "Pod", metadata, spec: { containers: [{ name: "x", image: "x" }] } };
   await kubectl(api.kubeconfig, ["-n", namespace, "create", "serviceaccount", "default"]).catch(
@@ -213,28 +213,31 @@ const slice = (name: string, service: string) => ({
   ...{ addressType: "IPv4", endpoints: [{ addresses: ["10.0.0.1"] }] },
 });
 
-describe("the pods of a cluster write", () => {
+describe("a cluster's service account", () => {
   const account = `system:serviceaccount:${namespace}:shop`;
 
-  test.each(["shop-primary", "shop-replicas", "shop-reports"])("the slice %s", async (name) => {
-    expect(await asked(account, "create", slice(name, name))).toBe("taken");
-  });
+  test.each(["shop-primary", "shop-replicas", "shop-reports"])(
+    "can write the EndpointSlice %s",
+    async (name) => {
+      expect(await asked(account, "create", slice(name, name))).toBe("taken");
+    },
+  );
 
-  test("the slice of a Service's second family", async () => {
+  test("can write the EndpointSlice for its Service's second IP family", async () => {
     expect(await asked(account, "create", slice("shop-primary.second", "shop-primary"))).toBe("taken");
     expect(await asked(account, "create", slice("shop-primary.second", "web"))).toContain("of the same name");
   });
 
-  test("no other slice", async () => {
+  test("cannot write any other EndpointSlice", async () => {
     expect(await asked(account, "create", slice("web", "web"))).toContain("of its own Services alone");
   });
 
-  test("none for somebody else's Service", async () => {
+  test("cannot attach its EndpointSlice to another Service", async () => {
     expect(await asked(account, "create", slice("shop-primary", "web"))).toContain("of the same name");
   });
 });
 
-describe("accounts that a person names for the pods", () => {
+describe("custom service accounts for pods", () => {
   const at = ["-n", namespace];
   const named = (name: string, spec: object) => ({
     ...{ apiVersion: API_VERSION, kind: "MySQLCluster", metadata: { name, namespace } },
@@ -248,7 +251,7 @@ describe("accounts that a person names for the pods", () => {
       (error: unknown) => String(error),
     );
 
-  test("are named by those alone who could have their tokens", async () => {
+  test("can be set only by users who can create pods", async () => {
     const refusal = "cloud may be named by those who can create pods";
     await waitUntil(
       "the policy",
@@ -276,7 +279,7 @@ describe("accounts that a person names for the pods", () => {
     await kubectl(api.kubeconfig, [...at, "delete", "rolebinding", "pods"]);
   });
 
-  test("work under the policies, and write the slices of their cluster alone", async () => {
+  test("work under the policies and can write only their cluster's EndpointSlices", async () => {
     await kubectl(api.kubeconfig, [...at, "create", "serviceaccount", "cloud"]);
     const change = JSON.stringify({ spec: cloud });
     await kubectl(api.kubeconfig, [...at, "patch", "mysqlcluster", "shop", "--type=merge", "-p", change]);
@@ -290,7 +293,7 @@ describe("accounts that a person names for the pods", () => {
     const account = `system:serviceaccount:${namespace}:cloud`;
     expect(await asked(account, "create", slice("shop-primary", "shop-primary"))).toBe("taken");
     expect(await asked(account, "create", slice("web", "web"))).toContain("of its own Services alone");
-    // Who lacks the right to pods may change all else of it.
+    // A user who cannot create pods can still change the cluster's other fields.
     await waitUntil(
       "the right to pods to be gone",
       async () => (await says("create", named("web", cloud))) !== "taken",

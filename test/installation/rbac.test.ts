@@ -1,7 +1,7 @@
 /**
- * The rights of both accounts (package.json, docs/security.md) against what they do: the module runs with
- * exactly these beside a real API server, which writes down every request, while everything is done that it
- * ever does. A request that was refused is a missing right; a right that nothing asked for is one too many.
+ * Compares the permissions of both service accounts (package.json, docs/security.md) with the audit log of a
+ * real API server while every feature is exercised. A denied request is a missing permission, and an unused
+ * permission is excessive.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import config from "../../package.json";
@@ -30,10 +30,10 @@ import { backUp } from "./backups";
 import { CERT_MANAGER, certManagers } from "./certManager";
 import { HELD } from "./heldRights";
 
-/** Two cores that do other things, too. */
+/** Generous enough for two busy cores. */
 const PATIENCE_MS = 150_000;
 
-/** "group/resource[/subresource] verb" of each right. */
+/** Returns each permission as "group/resource[/subresource] verb". */
 function granted(rules: readonly Rule[]): Set<string> {
   const all = rules.flatMap(({ apiGroups, resources, verbs }) =>
     apiGroups.flatMap((group) =>
@@ -46,7 +46,7 @@ function granted(rules: readonly Rule[]): Set<string> {
 const nameOf = (group: string, resource: string, verb: string): string =>
   `${group === "" ? "" : `${group}/`}${resource} ${verb}`;
 
-/** Rights that a request needed. A server-side apply of what is not there needs that to create it, too. */
+/** Returns the permissions that a request needed. A server-side apply of a new object also needs `create`. */
 function needed({ verb, objectRef, responseStatus }: AuditEvent): string[] {
   const { apiGroup = "", resource, subresource } = objectRef ?? {};
   if (resource === undefined) return [];
@@ -65,14 +65,14 @@ const refusals = (events: readonly AuditEvent[]): string[] => [
   ),
 ];
 
-/** All rights of an account, wherever they hold. */
+/** Returns an account's permissions in all scopes. */
 function rightsOf(account: "admission" | "controller"): Set<string> {
   const { rbac, rbacAdmission } = config.pepr;
   const { cluster, watched, own } = scopesOf(account === "controller" ? rbac : rbacAdmission);
   return granted([...cluster, ...watched, ...own]);
 }
 
-/** Rights that neither a request nor a reason asks for. */
+/** Returns the permissions that no request used and that have no documented justification. */
 function unused(rights: ReadonlySet<string>, uses: ReadonlySet<string>): string[] {
   return [...rights].filter((right) => !uses.has(right) && !(right in HELD)).sort();
 }
@@ -84,31 +84,31 @@ describe("the controller", () => {
     installation = await TestInstallation.start(1);
     await live(installation);
     await declare(installation);
-    // A watch is written down when it ends.
+    // The audit log records a watch only when it ends.
     await installation.module.stop();
   }, 600_000);
 
   afterAll(() => installation?.stop());
 
-  test("is refused nothing", () => {
+  test("has every permission that it needs", () => {
     const events = ofAccount(installation.api.audit(), "pepr-porpoise-watcher");
     expect(events.length).toBeGreaterThan(100);
     expect(refusals(events)).toEqual([]);
   });
 
-  test("has no right that it does not use, or hand on to the pods of a cluster", () => {
+  test("has only permissions that it uses or grants to a cluster's pods", () => {
     const events = ofAccount(installation.api.audit(), "pepr-porpoise-watcher");
     const uses = new Set([...events.flatMap(needed), ...handedOn]);
     expect(unused(rightsOf("controller"), uses)).toEqual([]);
   });
 });
 
-/** Kubernetes lets nobody make a Role that holds more than its maker. */
+/** Kubernetes only lets an account create a Role whose permissions it holds itself. */
 let handedOn: ReadonlySet<string> = new Set();
 
 const CLUSTER = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace: "bench-0", name: "shop" };
 
-/** The life of a cluster: made, changed, acted upon, made smaller, deleted with its data. */
+/** Creates, changes, restarts and scales in a cluster, then deletes it with its data. */
 async function live(installation: TestInstallation): Promise<void> {
   const { kube } = installation;
   const apply = (spec: object) => kube.apply({ ...place(CLUSTER), spec } as KubeObject);
@@ -127,7 +127,7 @@ async function live(installation: TestInstallation): Promise<void> {
   });
   handedOn = granted(roles.flatMap(({ rules }) => rules));
 
-  // An act: the pod of a replica is deleted, the record expires.
+  // The operation deletes a replica's pod and then expires.
   await kube.apply({
     ...place({ ...CLUSTER, kind: "MySQLOperation", name: "again" }),
     spec: { cluster: "shop", type: "restart", ttl: "5s", timeout: "60s", restart: { instances: ["shop-2"] } },
@@ -140,7 +140,7 @@ async function live(installation: TestInstallation): Promise<void> {
 
   await backUp({ kube, namespace: CLUSTER.namespace, patienceMs: PATIENCE_MS });
 
-  // A certificate that somebody else is to sign, and what he says of it.
+  // Request a certificate from cert-manager and report that it is being issued.
   for (const kind of ["Certificate", "CertificateRequest"]) await kube.apply(certManagers(kind));
   await apply({ ...whole, tls: { issuer: { name: "company" } } });
   const certificate = { ...CLUSTER, apiVersion: CERT_MANAGER, kind: "Certificate", name: "shop-issued" };
@@ -151,7 +151,7 @@ async function live(installation: TestInstallation): Promise<void> {
   await apply(whole);
   await waitUntil("it taken back", async () => (await kube.get(certificate)) === undefined, PATIENCE_MS);
 
-  // A restore of a backup that is not there: it is told so, and let go.
+  // A restore of a missing backup stays Pending and can be deleted.
   const restore = { ...CLUSTER, kind: "MySQLRestore", name: "back" };
   await kube.apply({
     ...place(restore),
@@ -166,8 +166,8 @@ async function live(installation: TestInstallation): Promise<void> {
   await kube.delete(restore);
   await waitUntil("the restore gone", async () => !(await kube.get(restore)), PATIENCE_MS);
 
-  // Fewer: no pool, whose slice the leader's agent would have written, and one instance, which needs no
-  // budget.
+  // Remove the pool, whose EndpointSlice the primary's agent would have written, and scale to one instance,
+  // which needs no disruption budget.
   await kube.apply({
     ...place({ ...CLUSTER, apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", name: "shop-reports" }),
     metadata: { name: "shop-reports", namespace: CLUSTER.namespace, labels: { [LABEL.cluster]: "shop" } },
@@ -188,7 +188,7 @@ async function live(installation: TestInstallation): Promise<void> {
   await waitUntil(
     "the cluster gone",
     async () => {
-      // Nobody collects garbage here, and nobody says that a volume is not in use any more.
+      // This API server has neither a garbage collector nor a PVC protection controller.
       if ((await names("StatefulSet", "apps/v1")).length === 0)
         for (const name of await names("Pod")) await kube.delete({ ...there, kind: "Pod", name });
       for (const { metadata } of await kube.list<KubeObject>({ ...there, kind: "PersistentVolumeClaim" })) {
@@ -203,8 +203,8 @@ async function live(installation: TestInstallation): Promise<void> {
 }
 
 /**
- * In Kubernetes' own namespace, where no webhook is asked: each is told what it waits for, and goes when it
- * is deleted.
+ * Creates and deletes a user and a database that have no cluster. It uses kube-system, which bypasses the
+ * webhooks.
  */
 async function declare({ kube }: TestInstallation): Promise<void> {
   for (const kind of ["MySQLUser", "MySQLDatabase"]) {
@@ -248,20 +248,20 @@ describe("admission", () => {
     await api?.stop();
   });
 
-  test("is refused nothing", () => {
+  test("has every permission that it needs", () => {
     const events = ofAccount(api.audit(), "pepr-porpoise");
     expect(events.length).toBeGreaterThan(20);
     expect(refusals(events)).toEqual([]);
   });
 
-  test("has no right that it does not use", () => {
+  test("has only permissions that it uses", () => {
     const uses = new Set(ofAccount(api.audit(), "pepr-porpoise").flatMap(needed));
     expect(unused(rightsOf("admission"), uses)).toEqual([]);
   });
 
-  test("may change nothing of anybody's", () => {
+  test("has only read permissions outside its own namespace", () => {
     const { cluster, watched } = scopesOf(config.pepr.rbacAdmission);
-    // An access review is a question: the API server stores nothing.
+    // Creating an access review stores nothing.
     const verbs = [...cluster, ...watched]
       .filter(({ resources }) => resources.join() !== "localsubjectaccessreviews")
       .flatMap((rule) => rule.verbs);
@@ -271,7 +271,7 @@ describe("admission", () => {
 
 const whereOf = (one: Case, cases: readonly Case[]): string => one.namespace ?? `case-${cases.indexOf(one)}`;
 
-/** What a line of admission's table needs to be there. */
+/** Creates the objects that an admission test case depends on. */
 async function prepare(ask: Ask, one: Case, cases: readonly Case[]): Promise<void> {
   const namespace = whereOf(one, cases);
   const space = (name: string) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
@@ -281,7 +281,7 @@ async function prepare(ask: Ask, one: Case, cases: readonly Case[]): Promise<voi
     await ask({ method: "POST", path: pathOf(thing, thing.namespace ?? namespace), body: manifestOf(thing) });
 }
 
-/** Asks what the line asks, without keeping it. */
+/** Sends the test case's request as a dry run. */
 async function put(ask: Ask, one: Case, cases: readonly Case[]): Promise<void> {
   const namespace = whereOf(one, cases);
   const { create, there: [first] = [], patch, remove } = one;
@@ -295,7 +295,7 @@ async function put(ask: Ask, one: Case, cases: readonly Case[]): Promise<void> {
   }
 }
 
-describe("for one namespace only", () => {
+describe("a controller that watches one namespace", () => {
   let api: ApiServer;
   let porpoise: Module;
   const env = { PORPOISE_NAMESPACES: "retail" };
@@ -317,12 +317,12 @@ describe("for one namespace only", () => {
   const json = async (...args: string[]): Promise<unknown> =>
     JSON.parse(await kubectl(api.kubeconfig, [...args, "-o", "json"]));
 
-  test("a cluster in it is looked after", async () => {
+  test("reconciles a cluster in that namespace", async () => {
     const sets = () => json("-n", "retail", "get", "statefulsets") as Promise<{ items: unknown[] }>;
     await waitUntil("its StatefulSets", async () => (await sets()).items.length === 3, PATIENCE_MS);
   });
 
-  test("one outside is neither seen nor touched", async () => {
+  test("neither reads nor changes a cluster in another namespace", async () => {
     const found = (await json("-n", "outside", "get", "mysqlcluster", "shop")) as {
       metadata: { annotations?: object; finalizers?: string[] };
       status?: object;
@@ -333,7 +333,7 @@ describe("for one namespace only", () => {
     expect(events.filter(({ objectRef }) => objectRef?.namespace === "outside")).toEqual([]);
   });
 
-  test("it asks nothing of the whole Kubernetes, and is refused nothing", () => {
+  test("makes no denied request, and none cluster-wide except for its webhook configurations", () => {
     const events = ofAccount(api.audit(), "pepr-porpoise-watcher");
     expect(refusals(events)).toEqual([]);
     const elsewhere = events.filter(
@@ -345,7 +345,7 @@ describe("for one namespace only", () => {
     expect([...clusterWide]).toEqual([]);
   });
 
-  test("its account may not, either", async () => {
+  test("has no permissions in other namespaces", async () => {
     const may = (verb: string, what: string, namespace: string) =>
       kubectl(api.kubeconfig, [
         ...["auth", "can-i", verb, what, "-n", namespace],
@@ -361,7 +361,7 @@ describe("for one namespace only", () => {
   });
 });
 
-test("the roles of a mode hold the same rights", () => {
+test("namespaced and cluster-wide installations grant the same permissions", () => {
   const rights = (namespaces: readonly string[]) =>
     granted(
       accounts(config.pepr, namespaces)

@@ -1,8 +1,8 @@
 /**
- * An API server that asks for more, as OpenShift's does: who changes an object's owner must be allowed to
- * delete it (OwnerReferencesPermissionEnforcement, a plugin of Kubernetes), and who writes a pod's address
- * into an EndpointSlice needs a right of its own (RestrictedEndpointsAdmission; here a policy that asks the
- * same). Controller and agents have the rights they are given.
+ * Runs the controller and an agent's publisher with their real permissions against an API server that is as
+ * strict as OpenShift's. Changing an object's owner requires permission to delete it
+ * (OwnerReferencesPermissionEnforcement). Writing a pod address to an EndpointSlice requires an extra
+ * permission (RestrictedEndpointsAdmission, simulated by a policy).
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -19,7 +19,7 @@ import { startModule, type Module } from "../../testkit/apiserver/module";
 import { installCrds, kubectl, kubeOf, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
 import { waitUntil } from "../../testkit/waits";
 
-/** Two cores that do other things, too; a sweep comes each 30 s. */
+/** Allows for a busy machine and the 30 s resync interval. */
 const PATIENCE_MS = 150_000;
 const namespace = "retail";
 
@@ -83,7 +83,7 @@ beforeAll(async () => {
   for (const object of [POLICY, BINDING]) await kube.apply(object);
   await untilRestricted();
   porpoise = await startModule(api.kubeconfig, { controller: true });
-  kube = kubeOf(api.kubeconfig); // The API server has closed what was idle so long.
+  kube = kubeOf(api.kubeconfig); // The API server has closed the idle connections.
   await kube.apply(shop);
   const binding = refTo("rbac.authorization.k8s.io/v1", "RoleBinding", "shop");
   await waitUntil("the pods' rights", async () => (await kube.get(binding)) !== undefined, PATIENCE_MS);
@@ -97,7 +97,7 @@ afterAll(async () => {
   await api?.stop();
 });
 
-/** A policy is in force a moment after it is stored. */
+/** A policy takes effect shortly after it is stored. */
 async function untilRestricted(): Promise<void> {
   const account = "bystander";
   await kubectl(api.kubeconfig, ["-n", namespace, "create", "serviceaccount", account]);
@@ -118,7 +118,7 @@ async function untilRestricted(): Promise<void> {
   await waitUntil("the policy", refused, PATIENCE_MS);
 }
 
-/** What an agent in a pod of this account sees of Kubernetes. */
+/** Creates the Kubernetes client that an agent with this service account would use. */
 async function boardOf(account: string): Promise<PublishTarget> {
   const directory = join(api.directory, "service-account");
   await mkdir(directory);
@@ -140,11 +140,11 @@ const request = (service: string, term: number, instances: readonly string[]): P
 const addresses = async (name: string): Promise<string[]> =>
   ((await kube.get<Slice>(sliceRef(name)))?.endpoints ?? []).flatMap((endpoint) => endpoint.addresses);
 
-test("the leader's agent publishes its address", async () => {
+test("the primary's agent can publish its address", async () => {
   expect(await writer.write(request("primary", 1, ["shop-0"]))).toEqual({ result: "written" });
 });
 
-test("a slice that lost its owner gets it back from whoever leads next", async () => {
+test("the next primary restores a missing owner reference on an EndpointSlice", async () => {
   await kube.patch(sliceRef("shop-primary"), { metadata: { ownerReferences: null } });
   await writer.refresh("primary");
   expect(await writer.write(request("primary", 2, ["shop-0"]))).toEqual({ result: "written" });
@@ -152,7 +152,7 @@ test("a slice that lost its owner gets it back from whoever leads next", async (
   expect(metadata?.ownerReferences).toMatchObject([{ kind: "MySQLCluster", name: "shop" }]);
 });
 
-test("the controller takes out the addresses of pods that are gone, and leaves the others", async () => {
+test("the controller removes only the addresses of deleted pods", async () => {
   const pod = refTo("v1", "Pod", "shop-0-0");
   const labels = { "porpoise.dev/cluster": "shop" };
   await kube.apply({
@@ -176,13 +176,13 @@ test("the controller takes out the addresses of pods that are gone, and leaves t
     async () => [...(await addresses("shop-replicas")), ...(await addresses("shop-primary"))].length === 0,
     PATIENCE_MS,
   );
-  // On the pod's event, not with the next sweep.
+  // The pod's deletion event must trigger the removal, rather than the next resync.
   expect(Date.now() - since).toBeLessThan(20_000);
 });
 
-test("a controller that starts finds the addresses of pods that went without it", async () => {
+test("a restarted controller removes the addresses of pods that were deleted while it was down", async () => {
   expect(await writer.write(request("primary", 4, ["shop-0"]))).toEqual({ result: "written" });
-  await porpoise.restartController(); // Within the 3 s that the former one would have waited.
+  await porpoise.restartController(); // This falls within the old controller's 3 s grace period.
   await waitUntil(
     "a Service that leads to nobody",
     async () => (await addresses("shop-primary")).length === 0,
@@ -190,7 +190,7 @@ test("a controller that starts finds the addresses of pods that went without it"
   );
 });
 
-test("what a backup brought back without its owner gets it again", async () => {
+test("objects restored from a Kubernetes backup get their owner references back", async () => {
   const rbac = "rbac.authorization.k8s.io/v1";
   const restored = [
     refTo("v1", "ConfigMap", "shop-config"),

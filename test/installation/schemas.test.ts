@@ -1,7 +1,4 @@
-/**
- * Our kinds by the check of the API server's own code, of the oldest Kubernetes that is named and of the
- * newest.
- */
+/** Validates the CRDs with the API server's own code, for the oldest and newest supported Kubernetes. */
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,10 +9,9 @@ import { CHECKOUT } from "../../scripts/lib/directories";
 import { run } from "../../sandbox/run";
 import { peprStores } from "../../scripts/install/peprStores";
 
-/** A check is made of Go modules once: a minute on two cores. */
+/** Each validator is built from Go modules once, which takes a minute on two cores. */
 const BUILD_MS = 900_000;
 
-/** A kind with one rule. */
 const kindWith = (rule: string): string =>
   dump({
     apiVersion: "apiextensions.k8s.io/v1",
@@ -45,7 +41,7 @@ const kindWith = (rule: string): string =>
 
 describe.each(["oldest", "newest"])("the %s Kubernetes", (which) => {
   test(
-    "takes all our kinds, and knows a rule that it could not",
+    "accepts all Porpoise CRDs and rejects unsupported CEL rules",
     async () => {
       const check = await buildTool(`schemas-${which}`);
       const directory = mkdtempSync(join(tmpdir(), "porpoise-schemas-"));
@@ -60,7 +56,7 @@ describe.each(["oldest", "newest"])("the %s Kubernetes", (which) => {
         expect(await run(check, [...ours, file("stores.yaml", dump(peprStores))])).toBe("");
         const bad = file("bad.yaml", kindWith("self.noSuchThing() == 1"));
         await expect(run(check, [bad])).rejects.toThrow("noSuchThing");
-        // Came with 1.32.
+        // The format library was added in Kubernetes 1.32.
         const late = run(check, [
           file("late.yaml", kindWith("!format.dns1123Label().validate(self).hasValue()")),
         ]);

@@ -1,6 +1,6 @@
 /**
- * The module in one file (images/standalone.ts), as it runs on a Node.js that has no packages: admission
- * answers, the controller makes a cluster's objects, and both end when they are told to.
+ * Runs the single-file module (images/standalone.ts) on Node.js without any packages. Admission must respond,
+ * the controller must create a cluster's objects, and both must shut down on request.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -32,7 +32,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-test("a cluster passes admission, and the controller makes what it consists of", async () => {
+test("the standalone bundle admits a cluster and creates its StatefulSets", async () => {
   const kube = kubeOf(api.kubeconfig);
   const metadata = { name: "shop", namespace: "default" };
   const made = await kube.create({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata });

@@ -1,7 +1,6 @@
 /**
- * Tenants of one Kubernetes beside a real API server: what one of them stores, in whatever number and size,
- * neither ends the controller or admission, nor acts on the cluster of another; and a cluster at rest stays
- * at rest.
+ * Tests tenant isolation on a real API server. However many or large a tenant's objects are, they must not
+ * crash the controller or admission, or affect another tenant's cluster. An idle cluster must stay idle.
  */
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -13,7 +12,7 @@ import type { KubeObject } from "../../kube/objects";
 import { asker } from "../samples/ask";
 import { sleep, waitUntil } from "../../testkit/waits";
 
-/** Two cores that do other things, too. */
+/** Generous enough for two busy cores. */
 const PATIENCE_MS = 120_000;
 const HOME = "bench-0";
 const SHOP = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace: HOME, name: nameOf(0) };
@@ -21,7 +20,7 @@ const MIB = 2 ** 20;
 
 let installation: TestInstallation;
 
-/** As people write quantities, none of them as Kubernetes stores it. */
+/** Kubernetes stores each of these quantities in a different form. */
 const WRITTEN: MySQLClusterSpec = {
   resources: { requests: { cpu: 0.5, memory: "1024Mi" }, limits: { cpu: "1000m", memory: "2048Mi" } },
   storage: { size: "10240Mi" },
@@ -51,10 +50,10 @@ const lines = (message: string): string[] =>
 const spec = async () =>
   (await installation.kube.get<KubeObject & { spec: MySQLClusterSpec }>(SHOP))?.spec ?? {};
 
-test("at rest nothing is applied, however the quantities are written, and quiet watches are no failure", async () => {
+test("an idle cluster with non-canonical quantities causes no applies and no watch errors", async () => {
   await sleep(10_000);
   const before = installation.costs();
-  // Longer than a watch may say nothing, and than two sweeps take.
+  // This is longer than the watch idle timeout and than two resyncs.
   await sleep(100_000);
   const writes = installation
     .calls(before, installation.costs(), isOurs)
@@ -63,8 +62,8 @@ test("at rest nothing is applied, however the quantities are written, and quiet 
   expect(lines("watch lost")).toEqual([]);
 });
 
-test("an act of another namespace is not carried out because its status says that it runs", async () => {
-  // By an administrator of that namespace while no webhook is asked, or before the cluster was there.
+test("an operation from another namespace is rejected even if its status is forged as Running", async () => {
+  // A namespace administrator could do this where webhooks are bypassed, or before the cluster exists.
   const ref = { apiVersion: API_VERSION, kind: "MySQLOperation", namespace: "kube-system", name: "forged" };
   const { namespace, name, ...kind } = ref;
   const about = { cluster: SHOP.name, clusterNamespace: HOME, type: "stop", timeout: "999999d" };
@@ -79,7 +78,7 @@ test("an act of another namespace is not carried out because its status says tha
   expect((await spec()).stopped ?? false).toBe(false);
 });
 
-test("admission refuses one, and is not put out by what a tenant has stored", async () => {
+test("admission rejects a cross-namespace operation on a missing cluster and survives many large objects", async () => {
   const ask = asker(installation.api.kubeconfig);
   const body = (cluster: string, clusterNamespace?: string) => ({
     apiVersion: API_VERSION,
@@ -90,7 +89,7 @@ test("admission refuses one, and is not put out by what a tenant has stored", as
   const path = `/apis/${API_VERSION}/namespaces/sales/mysqloperations`;
   const refused = await ask({ method: "POST", path, body: body("none", HOME), dryRun: true });
   expect(refused.denied.join()).toContain(`cluster ${HOME}/none does not exist`);
-  // Twelve times what admission reads of them.
+  // Store twelve times as much as admission is willing to read.
   for (let i = 0; i < 12; i++) {
     const each = Array.from({ length: 5 }, () => ask({ method: "POST", path, body: body("own") }));
     for (const { code } of await Promise.all(each)) expect(code).toBe(201);
@@ -100,11 +99,11 @@ test("admission refuses one, and is not put out by what a tenant has stored", as
   expect(code).toBe(201);
 });
 
-test("a flood of large objects with a cluster's label: the controller lives, and looks after the others", async () => {
+test("the controller survives a flood of large labelled objects and keeps reconciling other clusters", async () => {
   const pid = installation.module.controller?.pid;
   const labels = { [LABEL.cluster]: "shop" };
   const data = (i: number) => ({ [`k${i}`]: Buffer.alloc(0.7 * MIB, "x").toString("base64") });
-  // Several times what is read at once.
+  // Store several times the size of one list response.
   for (let i = 0; i < 24; i++) {
     const metadata = { name: `flood-${i}`, namespace: "sales", labels };
     const text = { data: "x".repeat(0.9 * MIB) };
@@ -113,7 +112,7 @@ test("a flood of large objects with a cluster's label: the controller lives, and
       installation.kube.create({ apiVersion: "v1", kind: "ConfigMap", metadata, data: text } as KubeObject),
     ]);
   }
-  // Anew, so that all of it is listed, not heard of one by one.
+  // Restart the controller so that it lists the objects instead of receiving individual events.
   await installation.module.restartController();
   await installation.kube.patch(SHOP, { spec: { config: { max_connections: "300" } } });
   await installation.untilReady(1, PATIENCE_MS);

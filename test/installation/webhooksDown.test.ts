@@ -1,6 +1,6 @@
 /**
- * No admission pod answers: what is nobody's to refuse goes on (scripts/install/webhooks.ts), what a rule
- * might refuse waits. Asked of a real API server with the webhook configurations of the installation.
+ * While admission is down, requests that are exempt from it succeed (scripts/install/webhooks.ts) and all
+ * others fail. The test uses a real API server with the installed webhook configurations.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { API_VERSION } from "../../api/kinds/names";
@@ -47,13 +47,13 @@ function place(name: string, namespace = "retail"): KubeObject {
 }
 
 describe("with no admission pod", () => {
-  test("a user's change waits: no rule is stepped over", async () => {
+  test("a user's change is rejected instead of skipping validation", async () => {
     await expect(patch(admin, "shop", { spec: { instances: 5 } })).rejects.toThrow("failed calling webhook");
     await expect(admin.apply(place("new"))).rejects.toThrow("failed calling webhook");
     await expect(admin.delete(ref("shop"))).rejects.toThrow("failed calling webhook");
   });
 
-  test("the controller's own writes pass: ids and finalizers of a recovery", async () => {
+  test("the controller can still write metadata and status", async () => {
     const stored = await patch(controller, "shop", {
       metadata: { annotations: { "porpoise.dev/initialised": "true" } },
     });
@@ -61,7 +61,7 @@ describe("with no admission pod", () => {
     await controller.patchStatus(ref("shop"), { phase: "Ready" });
   });
 
-  test("an object that is being deleted may lose its finalizers, whoever takes them", async () => {
+  test("any user can remove the finalizers of an object that is being deleted", async () => {
     const gone = await patch(controller, "leaving", { metadata: { finalizers: [FINALIZER] } });
     expect(gone.metadata.finalizers).toEqual([FINALIZER]);
     await controllerDeletes("leaving");
@@ -70,20 +70,20 @@ describe("with no admission pod", () => {
     expect(await admin.get(ref("leaving"))).toBeUndefined();
   });
 
-  test("a protected cluster that was deleted all the same can be let go", async () => {
+  test("deletion protection can be turned off on a cluster that is already being deleted", async () => {
     await controllerDeletes("guarded");
     const freed = await patch(admin, "guarded", { spec: { deletion: { protect: false } } });
     expect(freed.metadata).toMatchObject({ finalizers: [FINALIZER] });
     expect(freed.metadata.deletionTimestamp).toBeDefined();
   });
 
-  test("Kubernetes' own namespace is not held up", async () => {
+  test("requests in kube-system are not blocked", async () => {
     await admin.apply(place("new", "kube-system"));
     await admin.delete({ ...ref("new"), namespace: "kube-system" });
   });
 });
 
-/** As whom nobody asks admission; the right is not among the controller's, so it is lent. */
+/** Deletes as the controller, which bypasses admission. The added group supplies the permission to delete. */
 async function controllerDeletes(name: string): Promise<void> {
   const account = "system:serviceaccount:pepr-system:pepr-porpoise-watcher";
   const who = ["--as", account, "--as-group", "system:masters"];

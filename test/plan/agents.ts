@@ -1,7 +1,6 @@
 /**
- * The agents' part in the plan's world: they vote one member in or out at a time as the intent says, hand
- * over when they are asked, when the leader is not wanted or its pod is gone, and close when the cluster is
- * to be stopped.
+ * Simulated agents for the plan tests. They add or remove one voter at a time according to the intent, change
+ * the primary on request or when it is removed or loses its pod, and step down when the cluster stops.
  */
 import type { Intent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -9,25 +8,26 @@ import { electionQuorum } from "../../api/plan/quorum";
 import type { AgentAddress, AgentBundle, Credentials } from "../../agentClient/agents";
 import { FakeAgents, member } from "../../testkit/controller/fakes";
 
-/** Of a Kubernetes pod's host name: "shop-0". */
 const instanceOf = (host: string): string => (host.split(".")[0] ?? "").replace(/-0$/, "");
 
 export class PlayedAgents extends FakeAgents {
-  /** Names of those whose pods run. */
+  /** The names of the instances that have a running pod. */
   private running: readonly string[] = [];
   private readonly held = new Map<string, Intent>();
   private voters: readonly string[] = [];
   private version = 1;
   private term = 0;
-  /** Terms in which each led. */
+  /** The last term in which each instance was the leader. */
   private readonly led = new Map<string, number>();
   leader: string | undefined;
   /** SHA-256 of the agent that pods start with. */
   release = "old";
-  /** Of the agent that each runs. */
+  /** The SHA-256 of the agent that each instance runs. */
   readonly bundles = new Map<string, string>();
 
-  /** `tell`: leadership moved, and why. `choose`: which of several becomes the leader. */
+  /**
+   * `recordAction` receives switchovers and agent updates. `choose` picks the leader among the candidates.
+   */
   constructor(
     private readonly tell: (what: string) => void,
     private readonly choose: <T>(of: readonly T[]) => T | undefined,
@@ -50,7 +50,7 @@ export class PlayedAgents extends FakeAgents {
     return { accepted: true, term: this.term } as const;
   }
 
-  /** A leader hands over before it ends for its successor. */
+  /** A leader switches over before its agent restarts with the new bundle. */
   override async renew({ host }: AgentAddress, _credentials: Credentials, { sha256 }: AgentBundle) {
     const name = instanceOf(host);
     const to = name === this.leader ? this.choose(this.successors(name)) : undefined;
@@ -64,18 +64,17 @@ export class PlayedAgents extends FakeAgents {
     return { sha256, restarts: true };
   }
 
-  /** Its pod was made; `isEmpty`: without a volume that remembers anything. */
+  /** Simulates a new pod. `isEmpty` means that it has no persistent state. */
   start(name: string, isEmpty = false): void {
     if (isEmpty) this.held.delete(name);
     this.bundles.set(name, this.release);
   }
 
-  /** What a member was told last. */
   intentOf(name: string): Intent | undefined {
     return this.held.get(name);
   }
 
-  /** A moment passes: `running` is who has a pod now, `kept` whose volume is still there. */
+  /** Advances the simulation. `running` lists the instances with a pod, and `kept` those with a volume. */
   tick(running: readonly string[], kept: readonly string[]): void {
     this.running = running;
     for (const name of this.held.keys()) if (!kept.includes(name)) this.held.delete(name);
@@ -104,7 +103,7 @@ export class PlayedAgents extends FakeAgents {
     if (next !== undefined) this.lead(next);
   }
 
-  /** One change of the configuration at a time; who is not wanted hands over before it goes. */
+  /** Makes one membership change. A leader that is being removed switches over first. */
   private steer(intent: Intent): void {
     const wanted = votersIn(intent);
     const fresh = wanted.find((name) => !this.voters.includes(name) && this.running.includes(name));
@@ -120,7 +119,7 @@ export class PlayedAgents extends FakeAgents {
     this.version += 1;
   }
 
-  /** Voters with data that run, but for `from`. */
+  /** Returns the running voters with data, except `from`. */
   private successors(from: string): readonly string[] {
     return this.voters.filter(
       (name) =>

@@ -1,4 +1,7 @@
-/** The examples of docs/changes.md are what admission says, and every line that it can say is explained. */
+/**
+ * Checks that the examples in docs/changes.md match admission's output, and that every plan line is
+ * documented.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -10,7 +13,7 @@ import { reviewChange } from "../../webhooks/mysqlcluster/validate";
 const ROOT = join(__dirname, "../..");
 const text = readFileSync(join(ROOT, "docs/changes.md"), "utf8");
 
-/** The cluster of the examples: its last sentence describes it. */
+/** The cluster that the page's examples assume. */
 const shop: MySQLCluster = {
   apiVersion: API_VERSION,
   kind: "MySQLCluster",
@@ -25,7 +28,6 @@ const shop: MySQLCluster = {
   },
 };
 
-/** JSON merge patch. */
 function merged(target: unknown, patch: unknown): unknown {
   if (typeof patch !== "object" || patch === null || Array.isArray(patch)) return patch;
   const result: Record<string, unknown> = { ...(target as Record<string, unknown> | undefined) };
@@ -39,20 +41,20 @@ function merged(target: unknown, patch: unknown): unknown {
 const EXAMPLE = /\$ kubectl patch mysql shop --dry-run=server --type=merge -p '(.*)'\n((?:Warning: .*\n)*)/g;
 const examples = [...text.matchAll(EXAMPLE)].map(([, patch = "", warnings = ""]) => ({ patch, warnings }));
 
-test("there are examples", () => expect(examples).toHaveLength(5));
+test("docs/changes.md has five plan examples", () => expect(examples).toHaveLength(5));
 
-test.each(examples)("$patch", ({ patch, warnings }) => {
+test.each(examples)("the documented plan matches admission's for $patch", ({ patch, warnings }) => {
   const { spec } = JSON.parse(patch) as { spec: MySQLClusterSpec };
   const next = { ...shop, spec: merged(shop.spec, spec) as MySQLClusterSpec };
   const said = formatWarnings(reviewChange(next, shop)).filter((line) => line.startsWith("plan: "));
   expect(said.map((line) => `Warning: ${line}\n`).join("")).toBe(warnings);
 });
 
-test("every line that can be said is in the table, and no other", () => {
+test("the table in docs/changes.md lists exactly the kinds of plan line that admission prints", () => {
   const rows = [...text.matchAll(/^\| `([a-z ]+)` +\|/gm)].map(([, head]) => head ?? "");
   const files = ["plan", "settings", "members", "growth", "copy", "gaps", "pace", "pending", "text"];
   const code = files.map((name) => readFileSync(join(ROOT, `webhooks/mysqlcluster/${name}.ts`), "utf8"));
-  // A line's head: "head: " in a text, or a word on its own given to listed().
+  // A line's prefix appears as "prefix: " in a string, or on its own as an argument of the list formatter.
   const heads = code
     .join("\n")
     .replace(/^import .*$|\/\*[\s\S]*?\*\/|\/\/.*$/gm, "")

@@ -1,7 +1,4 @@
-/**
- * The effects of a change as the plan announces them and as they happen, in one form, so that they can be
- * compared.
- */
+/** Converts the planned and the observed effects of a change to one format for comparison. */
 import { CLOSING } from "../../capabilities/cluster/cleanStop";
 import type { Intent } from "../../api/wire/intent";
 import { withDefaults, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -16,33 +13,36 @@ import { SettledCluster } from "./settledCluster";
 
 export interface Effects {
   /**
-   * "switchover shop-1", "restart shop-0", "renew shop-2", "leaves shop-3", "down shop-1+shop-2": in order.
+   * The actions in order, such as "switchover shop-1", "restart shop-0", "renew shop-2", "leaves shop-3" and
+   * "down shop-1+shop-2".
    */
   readonly acts: readonly string[];
-  /** Instances. */
+  /** `added` and `removed` hold instance names. */
   readonly added: readonly string[];
   readonly removed: readonly string[];
   readonly services: readonly string[];
-  /** Volumes that are gone. */
+  /** The deleted volumes. */
   readonly lost: readonly string[];
-  /** "shop-0 max_connections": options that were told anew to a member that stays. */
+  /** The options changed online on remaining members, such as "shop-0 max_connections". */
   readonly told: readonly string[];
-  /** "shop-0 20Gi": volumes that are to be larger. */
+  /** The expanded volumes, such as "shop-0 20Gi". */
   readonly grown: readonly string[];
-  /** Other parts of the intent. */
+  /** The other fields of the intent that changed. */
   readonly fields: readonly string[];
-  /** Instances whose pods got other CPU and memory in place. */
+  /** The instances whose CPU or memory was resized in place. */
   readonly resized: readonly string[];
-  /** Pods that are not the ones from before, though their instances stay. */
+  /** The recreated pods of remaining instances. */
   readonly renewed: readonly string[];
 }
 
-/** 1.34. */
 const KUBERNETES = 34;
 
 export type Announce = typeof planOf;
 
-/** Applies `after` to a cluster at rest of `before`. */
+/**
+ * Plans the change from `before` to `after`, applies it to a settled cluster, and returns both sets of
+ * effects.
+ */
 export async function announceAndApply(
   played: SettledCluster,
   { before, after }: { readonly before: MySQLClusterSpec; readonly after: MySQLClusterSpec },
@@ -59,7 +59,7 @@ export async function announceAndApply(
 }
 
 interface Snapshot {
-  /** Those with an agent of the former release. */
+  /** The instances whose agent is from the previous release. */
   readonly old: ReadonlySet<string>;
   readonly sets: readonly string[];
   readonly services: readonly string[];
@@ -71,7 +71,7 @@ interface Snapshot {
 
 function snapshot({ kube, agents }: SettledCluster): Snapshot {
   const named = (kind: string): string[] => kube.all(kind).map(({ metadata }) => metadata.name);
-  // One that was made in a stopped cluster and never ran is nobody yet.
+  // An instance that was added to a stopped cluster does not count until it has run.
   const isThere = (key: string): boolean => kube.find(key) !== undefined;
   const hasRun = (set: string): boolean =>
     isThere(`PersistentVolumeClaim retail/${names.dataVolume(set)}`) ||
@@ -110,14 +110,14 @@ function difference(from: Snapshot, to: Snapshot, steps: readonly Step[]): Effec
   };
 }
 
-/** The first intent after the change against the last one before. */
+/** Compares the first intent after the change with the last one before it. */
 function toldTo(pod: string, from: Snapshot, to: Snapshot): { options: string[]; fields: string[] }[] {
   const [before, after] = [from.intents.get(pod) ?? [], to.intents.get(pod) ?? []];
   const [was, is] = [before.at(-1), after[before.length]];
   if (was === undefined || is === undefined) return [];
   const instance = pod.replace(/-0$/, "");
   const all = [...new Set([...Object.keys(was.onlineConfig), ...Object.keys(is.onlineConfig)])];
-  // What readies a mysqld for its upgrade is part of the restart.
+  // Options that prepare mysqld for an upgrade count as part of the restart.
   const changed = all
     .filter((name) => CLOSING[name] === undefined)
     .filter((name) => was.onlineConfig[name] !== is.onlineConfig[name]);
@@ -138,7 +138,7 @@ function toldTo(pod: string, from: Snapshot, to: Snapshot): { options: string[];
 const resizesIn = (calls: readonly string[]): string[] =>
   calls.flatMap((call) => /^resize Pod retail\/(.*)-0$/.exec(call)?.[1] ?? []).sort();
 
-/** The calls that are acts. Those that go down together are one. */
+/** Extracts the actions from the recorded calls. Instances that stop together count as one action. */
 function actsOf(calls: readonly string[], steps: readonly Step[]): string[] {
   const acts = calls.flatMap((call) => {
     const pod = /^delete Pod retail\/(.*)-0$/.exec(call)?.[1];
@@ -171,9 +171,9 @@ const FIELDS: Readonly<Record<string, string>> = {
 };
 
 interface EffectFacts {
-  /** Only tells who leads where the plan says that nobody can know. */
+  /** Used only to identify the primary where the plan cannot predict it. */
   readonly happened: Effects;
-  /** Whose agents are of a former release: that is not in the specs. */
+  /** The instances whose agent is from the previous release, which the specs do not show. */
   readonly old: ReadonlySet<string>;
 }
 
@@ -225,7 +225,7 @@ function fieldOf(field: string): string[] {
   return FIELDS[field] === undefined ? [] : [FIELDS[field]];
 }
 
-/** Those with an agent of the former release; none while a person is to restart pods. */
+/** Only outdated agents are updated, and none while manual restarts are pending. */
 function renewals(
   step: Extract<Step, { readonly do: "renew" }>,
   { steps, happened, old }: EffectFacts & { readonly steps: readonly Step[] },
@@ -235,7 +235,7 @@ function renewals(
   return step.leaderUnknown ? leaderLast(acts, "renew", happened.acts) : acts;
 }
 
-/** Whoever hands over is the last. */
+/** Moves the instance that switched over to the end. */
 function leaderLast(acts: readonly string[], act: string, happened: readonly string[]): string[] {
   const leader = happened.find((one) => one.startsWith("switchover "))?.split(" ")[1];
   if (leader === undefined) return [...acts];
@@ -243,7 +243,7 @@ function leaderLast(acts: readonly string[], act: string, happened: readonly str
 }
 
 function actsIn(step: Step, happened: readonly string[]): string[] {
-  // Who leads after a start nobody knows; when it is not wanted any more it hands over.
+  // The primary after a start is unpredictable. If it is being removed, it switches over.
   if (step.do === "start") return happened.filter((act) => act.startsWith("leaves "));
   if (step.do === "stop") return step.waves.map((wave) => `down ${[...wave].sort().join("+")}`);
   if (step.do === "remove" && step.switchover)
