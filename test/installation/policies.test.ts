@@ -46,7 +46,7 @@ const asked = (account: string, verb: "create" | "replace", object: object): Pro
 /** Returns a StatefulSet that the controller created, under an unused name. */
 async function ownSet(): Promise<Set> {
   const [set] = await kube.list<Set>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace });
-  if (!set) throw new Error("the controller has made no StatefulSet");
+  if (!set) throw new Error("the controller has not created a StatefulSet");
   const { apiVersion, kind, metadata, spec } = set;
   return { apiVersion, kind, metadata: { name: "shop-7", namespace, labels: metadata.labels }, spec };
 }
@@ -88,14 +88,18 @@ test("the example policies allow the controller to create a cluster", async () =
 describe("the controller's service account cannot create a StatefulSet", () => {
   test.each<{ name: string; change: object; says: string }>([
     {
-      name: "with the node's files",
+      name: "with a hostPath volume",
       change: { volumes: [{ name: "x", hostPath: { path: "/" } }] },
       says: "mount",
     },
-    { name: "in the node's network", change: { hostNetwork: true }, says: "nothing of their node" },
-    { name: "of another account", change: { serviceAccountName: "default" }, says: "that cluster's account" },
+    { name: "with hostNetwork", change: { hostNetwork: true }, says: "nothing of their node" },
     {
-      name: "with privileges",
+      name: "with another service account",
+      change: { serviceAccountName: "default" },
+      says: "that cluster's account",
+    },
+    {
+      name: "with a privileged container",
       change: { containers: [{ name: "x", image: "x", securityContext: { privileged: true } }] },
       says: "no privileges",
     },
@@ -135,7 +139,7 @@ describe("backup Jobs", () => {
   /** Returns a Job that the controller created, under an unused name. */
   async function ownJob(change: object = {}): Promise<object> {
     const [job] = await kube.list<Set>({ apiVersion: "batch/v1", kind: "Job", namespace });
-    if (!job) throw new Error("the controller has made no Job");
+    if (!job) throw new Error("the controller has not created a Job");
     const { containers, volumes } = job.spec.template.spec;
     const spec = { restartPolicy: "Never", containers, volumes, ...change };
     const metadata = { name: "another", namespace };
@@ -148,7 +152,7 @@ describe("backup Jobs", () => {
     await kube.apply({ apiVersion: API_VERSION, kind: "MySQLBackupStore", metadata, spec } as KubeObject);
     const query = { apiVersion: "batch/v1", kind: "Job", namespace };
     await waitUntil(
-      "the Job that looks at the store",
+      "the store's health check Job",
       async () => (await kube.list(query)).length > 0,
       PATIENCE_MS,
     );
@@ -157,16 +161,16 @@ describe("backup Jobs", () => {
 
   test.each<{ name: string; change: object; says: string }>([
     {
-      name: "with the node's files",
+      name: "with a hostPath volume",
       change: {
         containers: [{ name: "x", image: "x", securityContext: { allowPrivilegeEscalation: false } }],
         volumes: [{ name: "x", hostPath: { path: "/" } }],
       },
       says: "nothing of their node",
     },
-    { name: "in the node's network", change: { hostNetwork: true }, says: "nothing of their node" },
+    { name: "with hostNetwork", change: { hostNetwork: true }, says: "nothing of their node" },
     {
-      name: "with privileges",
+      name: "with privilege escalation",
       change: { containers: [{ name: "x", image: "x" }], volumes: [] },
       says: "no privileges",
     },
@@ -272,7 +276,7 @@ describe("custom service accounts for pods", () => {
     await kubectl(api.kubeconfig, [...at, "create", "role", "pods", "--verb=create", "--resource=pods"]);
     await kubectl(api.kubeconfig, [...at, "create", "rolebinding", "pods", "--role=pods", "--user=ann"]);
     await waitUntil(
-      "the right",
+      "the permission to take effect",
       async () => (await says("create", named("web", cloud))) === "taken",
       PATIENCE_MS,
     );
@@ -286,7 +290,7 @@ describe("custom service accounts for pods", () => {
     const isRunBy = ({ spec }: Set) => spec.template.spec["serviceAccountName"] === "cloud";
     const query = { apiVersion: "apps/v1", kind: "StatefulSet", namespace };
     await waitUntil(
-      "its pods' account",
+      "a StatefulSet to use the service account",
       async () => (await kube.list<Set>(query)).some(isRunBy),
       PATIENCE_MS,
     );
@@ -295,7 +299,7 @@ describe("custom service accounts for pods", () => {
     expect(await asked(account, "create", slice("web", "web"))).toContain("of its own Services alone");
     // A user who cannot create pods can still change the cluster's other fields.
     await waitUntil(
-      "the right to pods to be gone",
+      "the permission to be revoked",
       async () => (await says("create", named("web", cloud))) !== "taken",
       PATIENCE_MS,
     );

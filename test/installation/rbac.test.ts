@@ -133,7 +133,7 @@ async function live(installation: TestInstallation): Promise<void> {
     spec: { cluster: "shop", type: "restart", ttl: "5s", timeout: "60s", restart: { instances: ["shop-2"] } },
   } as KubeObject);
   await waitUntil(
-    "the act's record to expire",
+    "the operation to expire",
     async () => !(await names("MySQLOperation", API_VERSION)).includes("again"),
     PATIENCE_MS,
   );
@@ -147,9 +147,17 @@ async function live(installation: TestInstallation): Promise<void> {
   await waitUntil("the Certificate", async () => (await kube.get(certificate)) !== undefined, PATIENCE_MS);
   await kube.patch(certificate, { status: { conditions: [{ type: "Issuing", status: "True" }] } });
   const isAsked = ({ objectRef }: AuditEvent): boolean => objectRef?.resource === "certificaterequests";
-  await waitUntil("a look at its request", () => installation.api.audit().some(isAsked), PATIENCE_MS);
+  await waitUntil(
+    "the CertificateRequest to be read",
+    () => installation.api.audit().some(isAsked),
+    PATIENCE_MS,
+  );
   await apply(whole);
-  await waitUntil("it taken back", async () => (await kube.get(certificate)) === undefined, PATIENCE_MS);
+  await waitUntil(
+    "the Certificate to be deleted",
+    async () => (await kube.get(certificate)) === undefined,
+    PATIENCE_MS,
+  );
 
   // A restore of a missing backup stays Pending and can be deleted.
   const restore = { ...CLUSTER, kind: "MySQLRestore", name: "back" };
@@ -164,7 +172,7 @@ async function live(installation: TestInstallation): Promise<void> {
     PATIENCE_MS,
   );
   await kube.delete(restore);
-  await waitUntil("the restore gone", async () => !(await kube.get(restore)), PATIENCE_MS);
+  await waitUntil("the restore to be deleted", async () => !(await kube.get(restore)), PATIENCE_MS);
 
   // Remove the pool, whose EndpointSlice the primary's agent would have written, and scale to one instance,
   // which needs no disruption budget.
@@ -176,7 +184,7 @@ async function live(installation: TestInstallation): Promise<void> {
   } as KubeObject);
   await apply({ instances: 1, deletion });
   await waitUntil(
-    "one instance, and the pool's slice gone",
+    "the scale-in and the deletion of the pool's EndpointSlice",
     async () =>
       (await names("StatefulSet", "apps/v1")).length === 1 &&
       !(await names("EndpointSlice", "discovery.k8s.io/v1")).includes("shop-reports"),
@@ -186,7 +194,7 @@ async function live(installation: TestInstallation): Promise<void> {
   await kube.delete(CLUSTER);
   const there = { namespace: CLUSTER.namespace, apiVersion: "v1" };
   await waitUntil(
-    "the cluster gone",
+    "the cluster to be deleted",
     async () => {
       // This API server has neither a garbage collector nor a PVC protection controller.
       if ((await names("StatefulSet", "apps/v1")).length === 0)
@@ -215,12 +223,16 @@ async function declare({ kube }: TestInstallation): Promise<void> {
     const reasons = async () =>
       (await kube.get<Declared>(ref))?.status?.conditions?.map((condition) => condition.reason);
     await waitUntil(
-      `the word to ${kind}`,
+      `the ${kind} to report ClusterMissing`,
       async () => (await reasons())?.[0] === "ClusterMissing",
       PATIENCE_MS,
     );
     await kube.delete(ref);
-    await waitUntil(`the end of ${kind}`, async () => (await kube.get(ref)) === undefined, PATIENCE_MS);
+    await waitUntil(
+      `the ${kind} to be deleted`,
+      async () => (await kube.get(ref)) === undefined,
+      PATIENCE_MS,
+    );
   }
 }
 

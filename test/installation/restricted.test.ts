@@ -86,7 +86,7 @@ beforeAll(async () => {
   kube = kubeOf(api.kubeconfig); // The API server has closed the idle connections.
   await kube.apply(shop);
   const binding = refTo("rbac.authorization.k8s.io/v1", "RoleBinding", "shop");
-  await waitUntil("the pods' rights", async () => (await kube.get(binding)) !== undefined, PATIENCE_MS);
+  await waitUntil("the pods' RoleBinding", async () => (await kube.get(binding)) !== undefined, PATIENCE_MS);
   board = await boardOf("shop");
   writer = new ConditionalWriter(board.slices);
 }, 600_000);
@@ -164,7 +164,7 @@ test("the controller removes only the addresses of deleted pods", async () => {
   expect(await writer.write(both)).toEqual({ result: "written" });
   expect(await writer.write(request("primary", 3, ["shop-0"]))).toEqual({ result: "written" });
   await waitUntil(
-    "the pod that is there to stay alone",
+    "only the existing pod's address to remain",
     async () => (await addresses("shop-replicas")).join() === "10.0.0.1",
     PATIENCE_MS,
   );
@@ -172,7 +172,7 @@ test("the controller removes only the addresses of deleted pods", async () => {
   const since = Date.now();
   await kubectl(api.kubeconfig, ["-n", namespace, "delete", "pod", pod.name, "--force", "--grace-period=0"]);
   await waitUntil(
-    "Services that lead to nobody",
+    "both Services to have no endpoints",
     async () => [...(await addresses("shop-replicas")), ...(await addresses("shop-primary"))].length === 0,
     PATIENCE_MS,
   );
@@ -184,7 +184,7 @@ test("a restarted controller removes the addresses of pods that were deleted whi
   expect(await writer.write(request("primary", 4, ["shop-0"]))).toEqual({ result: "written" });
   await porpoise.restartController(); // This falls within the old controller's 3 s grace period.
   await waitUntil(
-    "a Service that leads to nobody",
+    "the Service to have no endpoints",
     async () => (await addresses("shop-primary")).length === 0,
     PATIENCE_MS,
   );
@@ -206,5 +206,5 @@ test("objects restored from a Kubernetes backup get their owner references back"
       .filter((object) => object?.metadata.ownerReferences === undefined)
       .map((object) => object?.kind);
   };
-  await waitUntil("their owner", async () => (await ownerless()).length === 0, PATIENCE_MS);
+  await waitUntil("the owner references", async () => (await ownerless()).length === 0, PATIENCE_MS);
 });

@@ -73,7 +73,7 @@ test("an operation from another namespace is rejected even if its status is forg
   await installation.kube.patch(SHOP, { metadata: { annotations: { "porpoise.dev/quiet": "true" } } });
   const status = async () =>
     (await installation.kube.get<KubeObject & { status?: { phase?: string; result?: string } }>(ref))?.status;
-  await waitUntil("the act to be refused", async () => (await status())?.phase === "Failed", PATIENCE_MS);
+  await waitUntil("the operation to fail", async () => (await status())?.phase === "Failed", PATIENCE_MS);
   expect((await status())?.result).toMatch(/does not admit kube-system/);
   expect((await spec()).stopped ?? false).toBe(false);
 });

@@ -43,7 +43,8 @@ export class PlayedAgents extends FakeAgents {
   override async transfer({ host }: AgentAddress) {
     const from = instanceOf(host);
     const to = this.choose(this.successors(from));
-    if (from !== this.leader || to === undefined) return { accepted: false, reason: "nobody can" } as const;
+    if (from !== this.leader || to === undefined)
+      return { accepted: false, reason: "no eligible target" } as const;
     this.tell(`switchover ${from}`);
     this.lead(to);
     this.answer();
