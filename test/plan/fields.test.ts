@@ -1,6 +1,6 @@
 /**
- * Set, changed, taken out: for every field of a MySQLCluster's spec the cluster ends as a new one with that
- * spec. What the controller has made is compared, object by object, and what the agents were told last.
+ * Sets, changes and removes every field of a MySQLCluster spec. Each time, the controller's objects and the
+ * agents' latest intents must equal those of a new cluster with the same spec.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,16 +15,16 @@ import { reviewChange } from "../../webhooks/mysqlcluster/validate";
 import { ELSEWHERE, FIELDS } from "./fields";
 import { SettledCluster } from "./settledCluster";
 
-/** Others' objects, and what each run writes anew. */
+/** Objects that the controller does not create, or that it rewrites on every reconcile. */
 const NOT_MADE = /^(Event|MySQLCluster|Pod|EndpointSlice) /;
-/** Each cluster has its own; the mark of what was applied is a digest of it. */
+/** Keys whose values are unique to each cluster. The `applied` annotation is a digest that includes them. */
 const OWN =
   /^(resourceVersion|uid|generation|epoch|clusterId|porpoise\.dev\/(cluster-id|applied)|creationTimestamp)$/;
 const CLUSTER_ID = /"clusterId":"[-\w]+"/;
-/** They have inherited labels and annotations from when they were made, as api.md says. */
+/** These kinds inherit labels and annotations only at creation, as api.md documents. */
 const INHERIT_ONCE = /^(Secret|PersistentVolumeClaim) /;
 
-/** Without what differs between two clusters of one spec. */
+/** Removes the values that differ between two clusters with the same spec. */
 function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain);
   if (typeof value === "string") return value.replace(CLUSTER_ID, "");
@@ -36,7 +36,7 @@ function plain(value: unknown): unknown {
 function made(played: SettledCluster): Readonly<Record<string, unknown>> {
   const volumes = played.instancesOf("Pod", "").map((name) => `PersistentVolumeClaim retail/data-${name}-0`);
   const objects = [...played.kube.objects].filter(
-    // Volumes of instances that left are kept; what belongs to an object that is gone goes.
+    // Ignore the retained volumes of removed instances, and objects that garbage collection would delete.
     ([name, object]) =>
       !NOT_MADE.test(name) &&
       (!name.startsWith("PersistentVolumeClaim ") || volumes.includes(name)) &&
@@ -47,7 +47,7 @@ function made(played: SettledCluster): Readonly<Record<string, unknown>> {
   const shown = objects.map(([name, object]): [string, unknown] => {
     const { data, status: _status, ...all } = object as typeof object & { data?: object; status?: unknown };
     const rest = INHERIT_ONCE.test(name) ? { ...all, metadata: {} } : all;
-    // Passwords and certificates are nobody's but theirs.
+    // Passwords and certificates are random, so compare only the keys of Secrets.
     return [
       name,
       plain(name.startsWith("Secret ") ? { ...rest, data: Object.keys(data ?? {}) } : { ...rest, data }),
@@ -59,7 +59,7 @@ function made(played: SettledCluster): Readonly<Record<string, unknown>> {
   return Object.fromEntries([...shown, ...told].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Of new clusters, by their specs: many fields are taken out of the same one. */
+/** Caches the snapshots of new clusters, because many cases share a base spec. */
 const known = new Map<string, Readonly<Record<string, unknown>>>();
 
 async function fresh(spec: MySQLClusterSpec): Promise<Readonly<Record<string, unknown>>> {
@@ -74,17 +74,21 @@ const refusals = (after: MySQLClusterSpec, before: MySQLClusterSpec): string[] =
     .filter(({ severity }) => severity === "error")
     .map(formatProblem);
 
-test.each(FIELDS)("$name", { timeout: 60_000 }, async ({ base = {}, one, other, isState }) => {
-  const played = new SettledCluster([0]);
-  await played.settled(base);
-  let before = base;
-  for (const spec of [{ ...base, ...one }, { ...base, ...other }, base]) {
-    expect(refusals(spec, before)).toEqual([]);
-    await played.applied(spec);
-    if (isState !== true || spec === base) expect(made(played)).toEqual(await fresh(spec));
-    before = spec;
-  }
-});
+test.each(FIELDS)(
+  "setting, changing and removing $name gives the same state as a new cluster",
+  { timeout: 60_000 },
+  async ({ base = {}, one, other, isState }) => {
+    const played = new SettledCluster([0]);
+    await played.settled(base);
+    let before = base;
+    for (const spec of [{ ...base, ...one }, { ...base, ...other }, base]) {
+      expect(refusals(spec, before)).toEqual([]);
+      await played.applied(spec);
+      if (isState !== true || spec === base) expect(made(played)).toEqual(await fresh(spec));
+      before = spec;
+    }
+  },
+);
 
 /** Every leaf of the schema. */
 function leaves({ properties = {}, items }: Schema, here: string): string[] {
@@ -104,7 +108,7 @@ function has(value: unknown, [part, ...rest]: readonly string[]): boolean {
     : has(inner, rest);
 }
 
-test("every field that has behaviour is among them", () => {
+test("every supported spec field has a test case or is listed as tested elsewhere", () => {
   const crd = load(readFileSync(join(__dirname, "../../crds/mysqlcluster.yaml"), "utf8")) as Crd;
   const all = leaves(schemaOf(crd).properties?.["spec"] ?? {}, "");
   const isBelow = (leaf: string, entry: string): boolean =>

@@ -1,13 +1,13 @@
-/** Of every field of a MySQLCluster's spec two values that differ, by blocks that are written together. */
+/** Two different values for every field of a MySQLCluster spec, grouped into fields that are set together. */
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 
 export interface Field {
   readonly name: string;
-  /** What the other two are written beside. */
+  /** The spec that `one` and `other` are merged into. */
   readonly base?: MySQLClusterSpec;
   readonly one: MySQLClusterSpec;
   readonly other: MySQLClusterSpec;
-  /** A cluster that is made with them has nothing to compare: only what comes after them is. */
+  /** A cluster created in this state has nothing to compare, so only the return to `base` is checked. */
   readonly isState?: true;
 }
 
@@ -23,7 +23,7 @@ const peers = (app: string) => ({
   ],
 });
 
-/** Containers, volumes and settings of Kubernetes that somebody adds to a pod. */
+/** Builds the extra containers, volumes and Kubernetes settings that a user can add to a pod. */
 const beside = (n: number): Pod => ({
   ...{ runtimeClassName: `class${n}`, dnsConfig: { searches: [`s${n}.example.com`] } },
   securityContext: { supplementalGroups: [n] },
@@ -319,8 +319,8 @@ export const FIELDS: readonly Field[] = [
 ];
 
 /**
- * Nobody may change them yet, or only in one direction, or what they need is not in this world: an issuer, a
- * Secret, a backup, a disk that fills.
+ * These fields are immutable, change in only one direction, or need something that the simulation lacks: an
+ * issuer, a Secret, a backup or a filling disk.
  */
 export const ELSEWHERE: readonly string[] = [
   ...[

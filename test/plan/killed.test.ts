@@ -1,7 +1,7 @@
 /**
- * Ten changes in one apply, and something dies at a write: the cluster ends as it does when nothing dies.
- * Killed are the controller, which then begins anew and remembers nothing, and the nodes under the primary
- * and under a replica. `KILLS=all` tries every write; otherwise one in twelve.
+ * Applies ten changes together and injects a crash at one of the controller's writes. The result must equal
+ * that of an undisturbed run. The crash hits the controller, which restarts without its memory, or the node
+ * of the primary or of a replica. By default every twelfth write is tried; `KILLS=all` tries them all.
  */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -31,10 +31,10 @@ async function played(fault?: Fault): Promise<MortalCluster> {
 
 const HITS = ["controller", "primary's node", "replica's node"] as const;
 const MOMENTS = ["before", "after"] as const;
-/** One in so many writes. */
+/** The distance between the writes that are tried. */
 const STEP = process.env["KILLS"] === "all" ? 1 : 12;
 
-test("killed at any write, it ends as the spec says", { timeout: 600_000 }, async () => {
+test("a change converges to the same state after a crash at any write", { timeout: 600_000 }, async () => {
   const undisturbed = await played();
   const expected = undisturbed.outcome();
   expect(undisturbed.writes).toBeGreaterThan(50);

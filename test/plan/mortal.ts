@@ -1,32 +1,34 @@
-/** The settled cluster with a controller that is killed at a chosen write, and pods whose nodes are lost. */
+/** A simulated cluster whose controller crashes, or which loses a node, at a chosen write. */
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../kube/objects";
 import { portsOf } from "../../testkit/controller/playedCluster";
 import { SettledCluster } from "./settledCluster";
 
-/** What changes something, of the API server's and the agents' calls. */
+/** The mutating methods of the Kubernetes and agent clients. */
 const WRITES = new Set([
   ...["apply", "create", "patch", "patchStatus", "delete", "release"],
   ...["putIntent", "transfer", "renew", "restore"],
 ]);
 
-/** `before` it reaches anybody, or when it is done and the controller does not know it. */
+/**
+ * The crash happens before the write is sent, or after it is applied but before the controller sees the
+ * result.
+ */
 export type Moment = "before" | "after";
 
 export interface Fault {
-  /** The write, counted from the change on. */
+  /** The index of the write, counted from the start of the change. */
   readonly at: number;
   readonly hits: "controller" | "primary's node" | "replica's node";
   readonly moment: Moment;
 }
 
-/** Every call that follows the kill of a process. */
+/** Thrown by every call that the controller makes after it has crashed. */
 class Dead extends Error {}
 
 export class MortalCluster extends SettledCluster {
-  /** Since the change was applied. */
+  /** The number of writes since the change was applied. */
   writes = 0;
-  /** The fault took place. */
   struck = false;
   private fault: Fault | undefined;
   private isDead = false;
@@ -45,7 +47,7 @@ export class MortalCluster extends SettledCluster {
       if (!this.isDead) throw error;
       return undefined;
     } finally {
-      // Another one begins, and remembers nothing.
+      // The new controller has no in-memory state.
       if (this.isDead) this.begin();
     }
   }
@@ -57,7 +59,7 @@ export class MortalCluster extends SettledCluster {
     this.ports = { ...ports, ...(bundle && { bundle }) };
   }
 
-  /** `of` as the controller reaches it while it lives. */
+  /** Wraps a client to count its writes, inject the crash, and fail all calls afterwards. */
   private mortal<T extends object>(of: T): T {
     return new Proxy(of, {
       get: (target, name) => {
@@ -75,7 +77,7 @@ export class MortalCluster extends SettledCluster {
     });
   }
 
-  /** @throws when the caller is dead */
+  /** Throws if the crash hits the controller. */
   private strike({ hits }: Fault): void {
     this.struck = true;
     if (hits === "controller") {
@@ -88,7 +90,7 @@ export class MortalCluster extends SettledCluster {
     this.kube.objects.delete(`Pod retail/${lost}-0`);
   }
 
-  /** All that the spec decides, without names and times that are made anew each time. */
+  /** Returns the state that the spec determines, without generated names and timestamps. */
   outcome(): object {
     const { kube, agents } = this;
     const specs = (kind: string): object =>

@@ -1,8 +1,7 @@
 /**
- * The plan is what happens: for generated pairs of specs the controller is driven from rest to rest, and
- * every pod that it restarts or takes down, every hand-over, every instance, volume and Service that comes or
- * goes, and every option that goes online is compared with the announced steps, one for one. `PLAN_RUNS=2000
- * PLAN_SEED=7` looks longer, and elsewhere.
+ * Checks that the plan predicts exactly what the controller does. For generated pairs of specs, every
+ * restart, stop, switchover, online option change, and added or removed instance, volume and Service is
+ * compared with the planned steps. `PLAN_RUNS=2000 PLAN_SEED=7` runs more and different cases.
  */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -27,7 +26,6 @@ async function atRest(before: MySQLClusterSpec, chosen: readonly number[]): Prom
   return played;
 }
 
-/** The one statement. @throws what differs. */
 async function isTrue(
   { before, after }: Pair,
   chosen: readonly number[],
@@ -37,7 +35,7 @@ async function isTrue(
   const now = await announceAndApply(played, { before, after }, announce);
   expect(now.happened, JSON.stringify(now.steps)).toEqual(now.announced);
   if (after.paused !== true) return;
-  // What waited is then done as it was announced.
+  // After resuming, the deferred changes must also match their plan.
   const resumed = { ...after, paused: false };
   const then = await announceAndApply(
     played,
@@ -52,12 +50,12 @@ const limited = (memory: string) => ({ resources: { requests: { memory }, limits
 const property = (announce?: Announce, of: fc.Arbitrary<Pair> = pairs) =>
   fc.asyncProperty(of, choices, (pair, chosen) => isTrue(pair, chosen, announce));
 
-describe("what is announced happens, and nothing else", () => {
+describe("the plan matches the controller's actions exactly", () => {
   test("for generated pairs of specs", { timeout: 600_000 }, async () => {
     await fc.assert(property(), { numRuns: RUNS, seed: SEED });
   });
 
-  test("for pairs of clusters whose data are in the pods", { timeout: 600_000 }, async () => {
+  test("for generated pairs of specs with emptyDir storage", { timeout: 600_000 }, async () => {
     await fc.assert(property(planOf, pairsInPods), { numRuns: Math.ceil(RUNS / 5), seed: SEED });
   });
 
@@ -113,12 +111,12 @@ describe("what is announced happens, and nothing else", () => {
     ],
     ["larger volumes, paused", {}, { paused: true, storage: { size: "20Gi" } }],
     ["start, changed", { stopped: true }, { config: { innodb_page_cleaners: 2 } }],
-  ])("%s", async (_, before, after) => {
+  ])("for %s", async (_, before, after) => {
     for (const chosen of [[0], [1], [2]]) await isTrue({ before, after }, chosen);
   });
 });
 
-describe("a plan that is wrong is caught", () => {
+describe("the comparison detects a wrong plan with", () => {
   const restarts: fc.Arbitrary<Pair> = fc.constantFrom(
     { before: {}, after: { config: { innodb_page_cleaners: 2 } } },
     { before: { instances: 5 }, after: { instances: 5, image: "mirror/mysql:9.7" } },

@@ -1,6 +1,6 @@
 /**
- * The controller on fakes (testkit/controller/), with Kubernetes and the agents played to the end of a
- * change.
+ * Runs the controller on the fakes of testkit/controller/, simulating Kubernetes and the agents until a
+ * change is complete.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -26,9 +26,9 @@ interface Set extends KubeObject {
 
 const podUsing = (claim: string): string => `Pod retail/${claim.replace(/^data-/, "")}`;
 
-/** Kubernetes as a Map that also tells who was scaled to nothing, and whose volume is to grow. */
+/** An in-memory Kubernetes API that also records scaling to zero and volume expansion. */
 class RecordingKube extends FakeKube {
-  /** Instances whose pods run on without their StatefulSet. */
+  /** The instances whose pods were orphaned from their StatefulSet and keep running. */
   readonly released = new Set<string>();
 
   override async release(ref: Ref, uid?: string): Promise<void> {
@@ -54,9 +54,9 @@ class RecordingKube extends FakeKube {
   }
 }
 
-/** More runs than any change of the generated specs takes. */
+/** More reconciles than any generated change needs. */
 const RUNS_MAX = 400;
-/** Runs in which nothing happens any more. */
+/** The cluster counts as settled after this many consecutive reconciles without an effect. */
 const REST = 4;
 const RESTING = new Set(["Ready", "Stopped", "Paused"]);
 
@@ -65,7 +65,7 @@ export class SettledCluster extends PlayedCluster {
   override readonly agents: PlayedAgents;
   private chosen = 0;
 
-  /** `choices`: which of several successors leads, time after time. */
+  /** `choices` selects the winning candidate in each successive election. */
   constructor(choices: readonly number[]) {
     super();
     const choose = <T>(of: readonly T[]): T | undefined =>
@@ -74,26 +74,24 @@ export class SettledCluster extends PlayedCluster {
     this.ports = portsOf(this.kube, this.agents, () => this.nowMs);
   }
 
-  /** A cluster of this spec, at rest. */
   async settled(spec: MySQLClusterSpec): Promise<void> {
     this.kube.put(sample(spec));
     await this.settle();
   }
 
-  /** Another release of Porpoise, with another agent: pods that are there run the former one. */
+  /** Simulates a release with a new agent bundle. Existing pods keep running the old agent. */
   async released(): Promise<void> {
     this.agents.release = "new";
     this.ports = { ...this.ports, bundle: { code: Buffer.from("agent"), sha256: "new" } };
     await this.settle();
   }
 
-  /** kubectl apply, and all that comes of it. */
   async applied(spec: MySQLClusterSpec): Promise<void> {
     this.change(spec);
     await this.settle();
   }
 
-  /** Until nothing happens any more. @throws when it does not come to rest. */
+  /** Reconciles until nothing changes. Throws if the cluster does not settle. */
   private async settle(): Promise<void> {
     let quiet = 0;
     for (let run = 0; run < RUNS_MAX && quiet < REST; run++) {
@@ -112,27 +110,24 @@ export class SettledCluster extends PlayedCluster {
     if (quiet < REST) throw new Error(`no rest: ${JSON.stringify(this.cluster().status?.conditions)}`);
   }
 
-  /**
-   * What was done in order: pods and StatefulSets deleted or scaled down, leadership handed over, agents
-   * replaced.
-   */
+  /** Returns the actions in order: deletions, scale-downs, switchovers and agent updates. */
   happenings(): string[] {
     return this.kube.calls.filter((call) => !/^(apply|status|delete Event) /.test(call));
   }
 
-  /** Names of the instances that have such an object. */
+  /** Returns the names of the instances that have an object of this kind. */
   instancesOf(kind: string, prefix: string): string[] {
     return this.kube.all(kind).map(({ metadata: { name } }) => name.slice(prefix.length).replace(/-0$/, ""));
   }
 
-  /** Claims that were deleted go when no pod uses them any more. */
+  /** Removes deleted claims that no pod uses any more. */
   private letGo(): void {
     for (const { metadata } of this.kube.all("PersistentVolumeClaim"))
       if (metadata.deletionTimestamp !== undefined && !this.kube.find(podUsing(metadata.name)))
         this.kube.objects.delete(`PersistentVolumeClaim retail/${metadata.name}`);
   }
 
-  /** StatefulSets are taken up, pods and volumes made; what belongs to nobody goes. */
+  /** Creates the pods and volumes of each StatefulSet, and collects garbage. */
   override kubernetes(): void {
     const { kube, nowMs } = this;
     const sets = kube.all("StatefulSet") as Set[];
@@ -156,7 +151,7 @@ export class SettledCluster extends PlayedCluster {
     this.collect(new Set(sets.map(({ metadata }) => metadata.name)));
   }
 
-  /** The kubelet gives each container what its spec says, and says so. */
+  /** Simulates the kubelet, which applies each container's resources and reports them in the status. */
   private resize(): void {
     for (const pod of this.kube.all("Pod") as Pod[]) {
       const containerStatuses = pod.spec?.containers.map(({ name, resources }) => ({ name, resources }));
@@ -178,7 +173,6 @@ export class SettledCluster extends PlayedCluster {
     if (!isDeepStrictEqual(found, claim)) this.kube.put(claim);
   }
 
-  /** Kubernetes' garbage collector. */
   private collect(sets: ReadonlySet<string>): void {
     sets.forEach((set) => this.kube.released.delete(set));
     for (const pod of this.instancesOf("Pod", ""))

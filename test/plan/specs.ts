@@ -1,10 +1,12 @@
-/** Pairs of specs as users write them: one, and a change of some of its fields. */
+/** Generates pairs of specs that differ in a few fields. */
 import fc from "fast-check";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 
 type Config = NonNullable<MySQLClusterSpec["config"]>;
 
-/** Online, static, unknown, in other spellings, sized by memory; "absent" takes the option away. */
+/**
+ * Covers dynamic, static, unknown and memory-relative options, and alternative spellings. Any may be omitted.
+ */
 const CONFIG: Readonly<Record<string, readonly unknown[]>> = {
   max_connections: [200, 300],
   "Max-Connections": [400],
@@ -25,7 +27,7 @@ const config: fc.Arbitrary<Config> = fc
   )
   .map((options) => options as Config);
 
-// The last two are the first two in other words: no change.
+// The last two values equal the first two, so switching between them is not a change.
 const memory = fc.constantFrom("1Gi", "2Gi", "3Gi", "1024Mi", "2048Mi");
 const cpu = fc.constantFrom("500m", "0.5");
 const resources = fc.record(
@@ -60,16 +62,16 @@ const readReplicas = fc
   .record({ reports: pool("reports"), hourago: pool("hourago") }, { requiredKeys: [] })
   .map((pools) => Object.values(pools));
 
-/** Each field's values; undefined = absent. */
+/** The possible values of each field. `undefined` omits the field. */
 const FIELDS = {
   instances: fc.integer({ min: 1, max: 5 }),
   witness: fc.constantFrom({}, undefined, { pod: { labels: { vote: "only" } } }),
   readReplicas,
   config,
   resources,
-  // The same image: no change.
+  // Both versions resolve to the same image.
   version: fc.constantFrom("9.7", "9.7.4"),
-  // The last is what the version names: no change.
+  // The last value is the version's default image, so setting it is not a change.
   image: fc.constantFrom(undefined, "mirror/mysql:9.7", "localhost/porpoise/mysql:9.7"),
   imagePullPolicy: fc.constantFrom<("Always" | "IfNotPresent" | undefined)[]>(
     undefined,
@@ -106,18 +108,20 @@ export interface Pair {
   readonly after: MySQLClusterSpec;
 }
 
-/** A witness only where the schema lets it be. */
+/** The schema allows a witness only with an even number of instances. */
 function allowed(spec: MySQLClusterSpec): MySQLClusterSpec {
   const { witness, ...rest } = spec;
   const fits = witness !== undefined && (rest.instances ?? 3) % 2 === 0;
   return JSON.parse(JSON.stringify(fits ? spec : rest)) as MySQLClusterSpec;
 }
 
-/** With the data in the pods: enough to copy from, and none of what admission refuses there. */
+/**
+ * Converts a spec to emptyDir, with enough instances to clone from and no fields that admission would reject.
+ */
 const inPods = ({ stopped: _, storage, ...spec }: MySQLClusterSpec): MySQLClusterSpec =>
   allowed({ ...spec, instances: Math.max(3, spec.instances ?? 3), storage: { ...storage, emptyDir: {} } });
 
-/** A spec, and another in which a few fields are written anew or taken away. */
+/** Generates a spec and a copy in which up to four fields are changed or removed. */
 export const pairs: fc.Arbitrary<Pair> = fc
   .record({
     before: fc.record(FIELDS, { requiredKeys: [] }),
@@ -130,7 +134,6 @@ export const pairs: fc.Arbitrary<Pair> = fc
     return { before: allowed(before), after: allowed(after) };
   });
 
-/** The same for clusters without volumes. */
 export const pairsInPods: fc.Arbitrary<Pair> = pairs.map(({ before, after }) => ({
   before: inPods(before),
   after: inPods(after),

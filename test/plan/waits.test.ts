@@ -1,7 +1,6 @@
 /**
- * Whatever a cluster waits for, it says so after a minute, and for what: no state that can last ends in
- * "Nothing stands in the way". The states are those of the code: the compiler, or the text of the deciding
- * functions, asks for a row of each.
+ * After a minute, the Stalled condition must name whatever a cluster is waiting for. To keep the cases
+ * complete, they are checked against the state types or extracted from the source of the deciding functions.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -26,7 +25,7 @@ const instance = (ordinal: number, said: Partial<MemberStatus> = {}): ObservedIn
 const primary = instance(0, { role: "primary" });
 const without = ({ member: _, ...rest }: ObservedInstance): ObservedInstance => rest;
 
-/** Condition Stalled of a cluster that has been so for as long. */
+/** Returns the Stalled message after the cluster has been in this state for `seconds`. */
 function stalled(observed: Partial<Observed>, seconds: number): string {
   const cluster = sample({ instances: observed.instances?.length ?? 1 });
   const input = { clusterId: "c", formerClusterIds: [], initialised: true, settings };
@@ -45,7 +44,7 @@ const says = (observed: Partial<Observed>, what: string): void => {
   expect(stalled(observed, 61)).toContain(what);
 };
 
-test("a cluster that is well, or was ill for seconds, has nothing in its way", () => {
+test("a healthy or briefly degraded cluster is not reported as stalled", () => {
   const well = { instances: [primary, instance(1), instance(2)] };
   expect([stalled(well, 600), stalled({ instances: [primary, instance(1, { ready: false })] }, 30)]).toEqual([
     NOTHING,
@@ -53,7 +52,7 @@ test("a cluster that is well, or was ill for seconds, has nothing in its way", (
   ]);
 });
 
-describe("a member", () => {
+describe("the Stalled condition reports a member", () => {
   const REPLICA: Partial<MemberStatus> = { ready: true, lagMs: 75_000 };
   const held =
     "waits for table shop.orders that connection 36 of app has used since 12:36Z: there, as root, CALL porpoise.kill_connection(36)";
@@ -103,15 +102,15 @@ describe("a member", () => {
   ])("that %s", (_, one, what) => says({ instances: [primary, one, instance(2)] }, what));
 });
 
-describe("the primary", () => {
-  test("whose writers wait for one of them", () => {
+describe("the Stalled condition reports a primary", () => {
+  test("whose writes are blocked by a lock", () => {
     const writesBlocked = {
       since: "2026-11-21T12:00:00.000Z",
       by: "the global read lock of connection 9 (x from y)",
     };
     says({ instances: [instance(0, { role: "primary", writesBlocked }), instance(1)] }, writesBlocked.by);
   });
-  test("whose connections are used up", () => {
+  test("that has run out of connections", () => {
     const crowd = "connections are used up (all 40 of app): new ones are refused";
     says({ instances: [instance(0, { role: "primary", crowd }), instance(1)] }, crowd);
   });
@@ -122,7 +121,7 @@ describe("the primary", () => {
     ...{ quiescing: "lets waiting commits end", open: undefined },
   } satisfies Record<LeaderPhase, string | undefined>;
   test.each(Object.entries(PHASES).filter(([, what]) => what !== undefined))(
-    "that is %s",
+    "in the %s phase",
     (phase, what = "") => {
       const state = core({ state: { role: leading({ phase: phase as LeaderPhase }) } });
       const one = instance(0, { role: "unknown", ready: false, phase: phaseSentence(state) });
@@ -138,7 +137,7 @@ describe("the primary", () => {
       lowering: "fewer acknowledgements",
     },
   } satisfies Record<Change["stage"], string>;
-  test.each(Object.entries(STAGES))("that takes somebody in: %s", (stage, what) => {
+  test.each(Object.entries(STAGES))("that is adding a voter, in the %s stage", (stage, what) => {
     const waitsFor = changeWaitsFor({
       kind: "add",
       member: "shop-2.1",
@@ -158,7 +157,7 @@ describe("the primary", () => {
   });
 });
 
-describe("mysqld", () => {
+describe("the Stalled condition reports a mysqld", () => {
   const STATES = {
     ...{ down: "mysqld is down", starting: "starts mysqld", rewinding: "cuts off the transactions" },
     ...{ cloning: "takes a clone", running: "hears no leader" },
@@ -169,8 +168,8 @@ describe("mysqld", () => {
   });
 });
 
-describe("the controller's next step", () => {
-  /** Each of these functions' own words, up to what is filled in. */
+describe("the Stalled condition for the controller's next step", () => {
+  /** The wait descriptions in the source of these modules, with their placeholders unexpanded. */
   const words = ["rollout/decide", "rollout/renewal", "run/pendingEffects"].flatMap((file) => {
     const text = readFileSync(join(__dirname, `../../capabilities/${file}.ts`), "utf8");
     return [...text.matchAll(/(?:wait\(|waitsFor: |return |&& )["`]([^"`]+)["`]/g)].map(
@@ -178,18 +177,18 @@ describe("the controller's next step", () => {
     );
   });
 
-  test("the words are found", () => {
+  test("is tested with wait descriptions extracted from the source", () => {
     expect(words).toContain("a primary");
     expect(words.length).toBeGreaterThan(7);
   });
-  test.each(words)("waits for %s", (waitsFor) => {
+  test.each(words)("reports a wait for %s", (waitsFor) => {
     const instances = [primary, instance(1), instance(2)];
     const outdated = [{ name: "shop-1", why: "image" }];
     says({ instances, rollout: { outdated, byHand: false, waitsFor } }, waitsFor);
     says({ instances, rollout: { outdated, byHand: true, waitsFor } }, "delete the pods");
     says({ instances, rollout: { outdated: [], byHand: false, waitsFor } }, waitsFor);
   });
-  test("waits for somebody to leave, and for a stop", () => {
+  test("reports a member that is waiting to be removed", () => {
     const instances = [primary, instance(1), instance(2)];
     const waiting = [{ name: "shop-3", waitsFor: "shop-0 to let it go" }];
     says({ instances, retirement: { waiting, removed: [] } }, "shop-3 leaves: waits for shop-0 to let it go");
