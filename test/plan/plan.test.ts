@@ -61,14 +61,22 @@ describe("the plan matches the controller's actions exactly", () => {
 
   test.each<[string, MySQLClusterSpec, MySQLClusterSpec]>([
     ["a static option", {}, { config: { innodb_page_cleaners: 2 } }],
-    ["an option taken away that has a default of ours", { config: { max_connections: 5 } }, {}],
-    ["an option taken away that has none", { config: { sql_mode: "ANSI" } }, {}],
-    ["the primary leaves, the rest is restarted", { instances: 5 }, { instances: 3, image: "x" }],
-    ["the patch that the series means: nothing", { version: "9.7" }, { version: "9.7.4" }],
-    ["an image of another patch", { version: "9.7" }, { version: "9.7.9", image: "corp/mysql:9.7.9" }],
+    ["removing an option that has a Porpoise default", { config: { max_connections: 5 } }, {}],
+    ["removing an option that has no Porpoise default", { config: { sql_mode: "ANSI" } }, {}],
+    [
+      "a scale-in that removes the primary, with a rolling restart",
+      { instances: 5 },
+      { instances: 3, image: "x" },
+    ],
+    ["pinning the patch version that already runs", { version: "9.7" }, { version: "9.7.4" }],
+    [
+      "an image with another patch version",
+      { version: "9.7" },
+      { version: "9.7.9", image: "corp/mysql:9.7.9" },
+    ],
     ["more memory, in place", {}, { resources: { requests: { memory: "2Gi" } } }],
-    ["less, and a limit for it, in place", limited("2Gi"), limited("1Gi")],
-    ["a limit taken away: restarts", limited("1Gi"), {}],
+    ["a lower memory request and limit, in place", limited("2Gi"), limited("1Gi")],
+    ["removing a memory limit, which needs restarts", limited("1Gi"), {}],
     [
       "more memory and a static option: one restart",
       {},
@@ -79,19 +87,31 @@ describe("the plan matches the controller's actions exactly", () => {
       { readReplicas: [{ name: "reports" }] },
       { readReplicas: [{ name: "reports", ...limited("2Gi") }] },
     ],
-    ["a witness for the third", {}, { instances: 2, witness: {} }],
-    ["volumes go", { storage: { scaleIn: "delete" } }, { instances: 1, storage: { scaleIn: "delete" } }],
-    ["stop", { readReplicas: [{ name: "reports" }] }, { readReplicas: [{ name: "reports" }], stopped: true }],
-    ["paused and to be stopped: nothing, until it is not paused", {}, { paused: true, stopped: true }],
-    ["agents of an older release, renewed now", {}, { update: { agent: "now" } }],
+    ["replacing the third instance with a witness", {}, { instances: 2, witness: {} }],
     [
-      "agents of one and its learners, renewed now",
+      "a scale-in that deletes volumes",
+      { storage: { scaleIn: "delete" } },
+      { instances: 1, storage: { scaleIn: "delete" } },
+    ],
+    [
+      "stopping a cluster",
+      { readReplicas: [{ name: "reports" }] },
+      { readReplicas: [{ name: "reports" }], stopped: true },
+    ],
+    ["a stop that is deferred by a pause", {}, { paused: true, stopped: true }],
+    ["an immediate agent update", {}, { update: { agent: "now" } }],
+    [
+      "an immediate agent update of a single instance and its read replica",
       { instances: 1, readReplicas: [{ name: "reports" }] },
       { instances: 1, readReplicas: [{ name: "reports" }], update: { agent: "now" } },
     ],
-    ["agents renewed now, restarted anyway", {}, { update: { agent: "now" }, image: "x" }],
-    ["agents renewed now, the primary leaves", { instances: 5 }, { instances: 3, update: { agent: "now" } }],
-    ["agents renewed now, stopped", {}, { stopped: true, update: { agent: "now" } }],
+    ["an immediate agent update with a rolling restart", {}, { update: { agent: "now" }, image: "x" }],
+    [
+      "an immediate agent update with a scale-in that removes the primary",
+      { instances: 5 },
+      { instances: 3, update: { agent: "now" } },
+    ],
+    ["an immediate agent update with a stop", {}, { stopped: true, update: { agent: "now" } }],
     ["larger volumes", {}, { storage: { size: "20Gi" } }],
     [
       "larger volumes and a restart",
@@ -105,12 +125,12 @@ describe("the plan matches the controller's actions exactly", () => {
     ["larger volumes of a stopped cluster", { stopped: true }, { stopped: true, storage: { size: "20Gi" } }],
     ["another StorageClass", { storage: { storageClass: "slow" } }, { storage: { storageClass: "fast" } }],
     [
-      "another StorageClass for a pool, whose volumes are larger, too",
+      "another StorageClass and larger volumes for a pool",
       { readReplicas: [{ name: "reports", instances: 2, storage: { storageClass: "slow" } }] },
       { readReplicas: [{ name: "reports", instances: 2, storage: { storageClass: "fast", size: "20Gi" } }] },
     ],
-    ["larger volumes, paused", {}, { paused: true, storage: { size: "20Gi" } }],
-    ["start, changed", { stopped: true }, { config: { innodb_page_cleaners: 2 } }],
+    ["larger volumes of a paused cluster", {}, { paused: true, storage: { size: "20Gi" } }],
+    ["starting a cluster with a changed option", { stopped: true }, { config: { innodb_page_cleaners: 2 } }],
   ])("for %s", async (_, before, after) => {
     for (const chosen of [[0], [1], [2]]) await isTrue({ before, after }, chosen);
   });
@@ -123,14 +143,14 @@ describe("the comparison detects a wrong plan with", () => {
     { before: {}, after: { update: { agent: "now" } } },
   );
   const mutants: Readonly<Record<string, (steps: readonly Step[]) => readonly Step[]>> = {
-    "the order reversed": (steps) =>
+    "the restart order reversed": (steps) =>
       steps.map((step) => (step.do === "restart" ? { ...step, steps: [...step.steps].reverse() } : step)),
     "no switchover": (steps) =>
       steps.map((step) =>
         step.do === "restart" ? { ...step, steps: step.steps.filter((one) => one.do === "restart") } : step,
       ),
-    "agents renewed in silence": (steps) => steps.filter((step) => step.do !== "renew"),
-    "a static option taken for an online one": (steps) =>
+    "the agent updates omitted": (steps) => steps.filter((step) => step.do !== "renew"),
+    "a static option treated as dynamic": (steps) =>
       steps.map((step): Step => {
         const isFor =
           (option: string) =>

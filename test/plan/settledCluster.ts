@@ -107,7 +107,8 @@ export class SettledCluster extends PlayedCluster {
       const isQuiet = before === this.happenings().length && objects === this.kube.objects.size;
       quiet = isResting && isQuiet ? quiet + 1 : 0;
     }
-    if (quiet < REST) throw new Error(`no rest: ${JSON.stringify(this.cluster().status?.conditions)}`);
+    if (quiet < REST)
+      throw new Error(`the cluster did not settle: ${JSON.stringify(this.cluster().status?.conditions)}`);
   }
 
   /** Returns the actions in order: deletions, scale-downs, switchovers and agent updates. */

@@ -59,7 +59,7 @@ describe("the Stalled condition reports a member", () => {
   test.each<[string, ObservedInstance, string]>([
     ["has no pod", { ...without(instance(1)), pod: undefined }, "has no pod yet"],
     [
-      "gets no pod",
+      "cannot get a pod because of a quota",
       {
         ...without(instance(1)),
         pod: undefined,
@@ -68,7 +68,7 @@ describe("the Stalled condition reports a member", () => {
       "no pod of shop-1: exceeded quota",
     ],
     [
-      "whose container does not start",
+      "has a container that does not start",
       {
         ...without(instance(1)),
         pod: { ...pod, trouble: { reason: "CreateContainerError", message: "no such file" } },
@@ -76,29 +76,29 @@ describe("the Stalled condition reports a member", () => {
       "pod: no such file",
     ],
     [
-      "whose pod does not go",
+      "has a pod stuck in termination",
       { ...without(instance(1)), pod: { ...pod, terminating: true } },
       "pod is going down",
     ],
-    ["whose agent is silent", without(instance(1)), "agent does not answer"],
+    ["has an unresponsive agent", without(instance(1)), "agent does not answer"],
     [
-      "is filled",
+      "is being restored from a backup",
       { ...without(instance(1)), pod: undefined, fillsFrom: "nightly" },
       "is filled from MySQLBackup nightly",
     ],
-    ["a lock keeps out", instance(1, { ...REPLICA, lagsFor: held }), `shop-1 ${held}`],
+    ["is blocked by a lock", instance(1, { ...REPLICA, lagsFor: held }), `shop-1 ${held}`],
     [
-      "searches a table without a key",
+      "scans a table without a primary key",
       instance(1, {
         ...REPLICA,
         lagsFor: "applies changes of lab.t, whose rows it searches one by one: no primary key",
       }),
       "no primary key",
     ],
-    ["is behind by load", instance(1, REPLICA), "shop-1 by 75 s"],
+    ["lags because of load", instance(1, REPLICA), "shop-1 by 75 s"],
     ["diverged", instance(1, { ready: false, errant: "aaaa:7" }), "shop-1 has aaaa:7"],
-    ["sets its options", instance(1, { options: { pending: true } }), "Not yet confirmed by shop-1"],
-    ["has not heard of the spec", instance(1, { generation: 0 }), "Not yet confirmed by shop-1"],
+    ["is still applying options", instance(1, { options: { pending: true } }), "Not yet confirmed by shop-1"],
+    ["has not received the spec", instance(1, { generation: 0 }), "Not yet confirmed by shop-1"],
   ])("that %s", (_, one, what) => says({ instances: [primary, one, instance(2)] }, what));
 });
 
