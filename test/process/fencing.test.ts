@@ -58,5 +58,5 @@ test("I5: mysqld is killed when semi-sync is disabled on a writable primary", as
   // mysqld may be killed before it responds.
   await a.sql("SET GLOBAL rpl_semi_sync_source_enabled=OFF").catch(() => undefined);
   await a.exited(from);
-  expect(a.logged.join("\n")).toMatch(/semi-sync went off/);
+  expect(a.logged.join("\n")).toMatch(/semi-sync was turned off/);
 });

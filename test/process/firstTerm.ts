@@ -29,6 +29,6 @@ export async function firstTerm(leader: Member, followers: readonly Member[]): P
 
 /** Waits for the accounts: each is a commit that waits for its acknowledgement and delays every login. */
 export async function accountsMade(leader: Member): Promise<void> {
-  const made = (): number => leader.logged.filter((line) => /^account made/.test(line)).length;
+  const made = (): number => leader.logged.filter((line) => /^provisioned the account/.test(line)).length;
   await waitUntil("the accounts", () => made() === ACCOUNTS);
 }

@@ -130,8 +130,8 @@ describe("kubectl config view --minify", () => {
   });
 
   test.each([
-    ["missing", "there is no kubeconfig"],
-    ["no-current", "names no current context"],
+    ["missing", "no kubeconfig found"],
+    ["no-current", "has no current context"],
     ["only-current:dev", "context prod is not in the kubeconfig"],
     ["only-context:dev", "no server for cluster prod"],
     ["duplicate-name:prod", 'two users are named "dev"'],

@@ -164,7 +164,7 @@ test("I7: the lease still expires after the agent disconnects", async () => {
   socket?.write(`${JSON.stringify({ do: "beat", forMs: 800 })}\n`); // A heartbeat before arming also counts.
   await ask({ do: "arm", armed: true });
   socket?.destroy();
-  await waitUntil("the watchdog", () => output.includes("watchdog: no beat"));
+  await waitUntil("the watchdog", () => output.includes("watchdog: killing mysqld"));
   expect(performance.now() - beaten, "the lease must outlast the 300 ms grace period").toBeGreaterThanOrEqual(
     800,
   );
@@ -178,8 +178,8 @@ test("SIGTERM notifies the agent, and after the timeout mysqld gets SIGKILL, nev
   await waitUntil("the notice", () => answers.some((answer) => answer["notice"] === "shutdown"));
   await waitUntil("the supervisor to exit", () => supervisor.exitCode !== null);
   expect(supervisor.exitCode).toBe(0);
-  expect(output).toContain("shutdown: time is up");
-  expect(output).toMatch(/mysqld \d+ ended: SIGKILL/);
+  expect(output).toContain("shutdown: timed out");
+  expect(output).toMatch(/mysqld \d+ exited: SIGKILL/);
   await expect(rm(join(directory, "asked"))).rejects.toThrow(/ENOENT/);
 });
 
@@ -192,7 +192,7 @@ test("the supervisor exits as soon as the agent has shut down", async () => {
   await waitUntil("the notice", () => answers.some((answer) => answer["notice"] === "shutdown"));
   await writeFile(join(directory, "end"), "");
   await waitUntil("the supervisor to exit", () => supervisor.exitCode !== null);
-  expect(output).not.toContain("time is up");
+  expect(output).not.toContain("timed out");
 });
 
 /**
@@ -283,7 +283,7 @@ test("a second mysqld is refused", async () => {
   await connect();
   await startMysqld("exec sleep 60");
   const request = { do: "start", kind: "serve", command: "/bin/true", args: [], env: {}, remove: [] };
-  expect(await ask(request)).toMatchObject({ ok: false, error: expect.stringMatching(/runs already/) });
+  expect(await ask(request)).toMatchObject({ ok: false, error: expect.stringMatching(/is already running/) });
 });
 
 test("a new agent's start request succeeds although its predecessor's is still waiting for memory to be freed", async () => {

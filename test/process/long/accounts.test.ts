@@ -41,17 +41,18 @@ test("retries accounts that cannot be created during promotion", async () => {
   await mkdir(inTheWay);
   await lead(1);
   await waitUntil("the failure to be logged", () =>
-    leader.logged.some((line) => line.startsWith("accounts not made")),
+    leader.logged.some((line) => line.startsWith("failed to provision accounts")),
   );
   // The accounts after the failed one are still created.
-  expect(leader.logged.some((line) => /^account made .*system:/.test(line))).toBe(true);
+  expect(leader.logged.some((line) => /^provisioned the account .*system:/.test(line))).toBe(true);
   await rmdir(inTheWay);
   await waitUntil("the application to log in", () => logsIn(leader, SECRETS.app));
 });
 
 test("a new primary with a stale Secret does not restore the previous password immediately", async () => {
   const newer = { ...SECRETS.app, password: "newer" };
-  const made = (): number => leader.logged.filter((line) => /^account made .*app:app/.test(line)).length;
+  const made = (): number =>
+    leader.logged.filter((line) => /^provisioned the account .*app:app/.test(line)).length;
   await waitUntil("the first password", () => made() === 1);
   leader.has({ ...SECRETS, app: newer });
   await waitUntil("the newer password", () => made() === 2);
@@ -59,7 +60,8 @@ test("a new primary with a stale Secret does not restore the previous password i
   leader.has(SECRETS);
   const from = leader.logged.length;
   await lead(2);
-  const isTold = (): boolean => leader.logged.slice(from).some((line) => /older Secret/.test(line));
+  const isTold = (): boolean =>
+    leader.logged.slice(from).some((line) => /older version of the Secret/.test(line));
   await waitUntil("the stale Secret to be logged", isTold);
   expect([await logsIn(leader, newer), await logsIn(leader, SECRETS.app)]).toEqual([true, false]);
   // No kubelet takes this long to refresh a Secret, so the user must have reverted the password.
@@ -80,7 +82,7 @@ test("the next primary recreates a deleted account whose privileges remain", asy
 test("a member without grant tables fails one promotion and recreates them before the next", async () => {
   await leader.sql("DROP TABLE mysql.user");
   await leader.run(4, { verb: "drain" });
-  const reason = expect.stringMatching(/tables of accounts .* mysqld was killed/) as string;
+  const reason = expect.stringMatching(/grant tables .* mysqld was killed/) as string;
   expect(await leader.tryRun(4, { verb: "arm", k: 0 })).toMatchObject({ type: "failed", reason });
   await lead(5);
   await waitUntil("the application to log in", () => logsIn(leader, SECRETS.app));

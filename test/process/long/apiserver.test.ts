@@ -42,13 +42,13 @@ test("the webhook rejects an operator-managed MySQL option", async () => {
     ["-n", "default", "apply", "-f", "-"],
     cluster("bad", { config: { log_bin: false } }),
   );
-  await expect(applied).rejects.toThrow("spec.config.log_bin: belongs to Porpoise; got OFF. Remove it.");
+  await expect(applied).rejects.toThrow("spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.");
 });
 
 test("kubectl diff prints the change plan, and so does a dry-run creation", async () => {
   const diff = kubectl(api.kubeconfig, ["-n", "default", "diff", "-f", "-"], cluster("shop", { image: "x" }));
   // kubectl diff exits with code 1 when there is a difference.
-  await expect(diff).rejects.toThrow("plan: restart: shop-2, shop-1, shop-0, whoever leads then last");
+  await expect(diff).rejects.toThrow("plan: restart: shop-2, shop-1, shop-0, with the primary moved to last");
   const tried = kubectl(
     api.kubeconfig,
     ["-n", "default", "apply", "--dry-run=server", "--warnings-as-errors", "-f", "-"],

@@ -70,7 +70,7 @@ test("reports the table, the connection and the remedy when an open transaction 
   await reader.query("SELECT * FROM app.report");
   await writer.query("ALTER TABLE app.report ADD note INT");
   const says = new RegExp(
-    `waits for table app.report that connection ${reader.threadId} of app has used since .*kill_connection.${reader.threadId}`,
+    `is waiting for a lock on table app.report held by connection ${reader.threadId} \\(user app, in a transaction since .*kill_connection.${reader.threadId}`,
   );
   await waitUntil("the lag cause to be reported", async () => says.test(await cause()));
   reader.destroy();
@@ -90,7 +90,7 @@ test("reports row locks on a replica that block the applier", async () => {
   await reader.beginTransaction();
   await reader.query("SELECT * FROM app.locked FOR SHARE");
   await writer.query("UPDATE app.locked SET v = 2");
-  const says = `waits for rows of app.locked that connection ${reader.threadId} of app`;
+  const says = `is waiting for row locks in app.locked held by connection ${reader.threadId} (user app`;
   await waitUntil("the lag cause to be reported", async () => (await cause()).includes(says));
   reader.destroy();
   writer.destroy();
@@ -105,7 +105,7 @@ test("reports a table without a primary key as the cause of replication lag", as
   await writer.query(`INSERT INTO app.keyless ${rows} SELECT v, 'x' FROM n`);
   await writer.query("DELETE FROM app.keyless WHERE v % 2 = 0");
   await waitUntil("the lag cause to be reported", async () =>
-    /applies changes of app.keyless, .* no primary key/.test(await cause()),
+    /is scanning table app.keyless to apply row changes, .* no primary key/.test(await cause()),
   );
   await writer.query("DROP TABLE app.keyless");
   // Apply the setting that configure.md recommends.

@@ -316,7 +316,7 @@ describe("binary log archive of a manually driven primary and replica", () => {
     await leader.run(2, { verb: "fence" });
     await done;
     await leader.run(2, { verb: "startMysqld" }, 120_000);
-    await archive.says("that it has no primary", ({ problem }) => /is no primary/.test(problem ?? ""));
+    await archive.says("that it has no primary", ({ problem }) => /is not the primary/.test(problem ?? ""));
     const tail = subtractGtid(await setOf(leader), before);
     expect(tail.size).toBe(1);
 
@@ -330,7 +330,9 @@ describe("binary log archive of a manually driven primary and replica", () => {
   test("starts a new timeline after a minute if the primary is missing archived transactions", async () => {
     const { leader } = pair;
     await open(leader, 3);
-    await archive.says("what is missing", ({ problem }) => /lacks \d+ transactions/.test(problem ?? ""));
+    await archive.says("what is missing", ({ problem }) =>
+      /is missing \d+ archived transaction/.test(problem ?? ""),
+    );
     await leader.sql("INSERT INTO app.t VALUES (300)");
     await archive.says("that archiving has resumed", ({ problem }) => problem === undefined, 240_000);
     await waitUntil("the rows of this primary", () => isArchived(leader));

@@ -212,7 +212,10 @@ describe("B8: backup and restore failures are reported and leave no files behind
     writeFileSync(key, "swordfish");
     const host = "192.0.2.1"; // Unreachable, so a connection attempt would time out.
     const source = { instance: "shop-9", host, port: 1, serves: "replica" } as const;
-    await failsWith(job("20000001", { key, source }).job, /^the key must be 64 hexadecimal digits; got 9/);
+    await failsWith(
+      job("20000001", { key, source }).job,
+      /^the backup encryption key must be 64 hexadecimal digits; got 9/,
+    );
   });
 
   test("SIGTERM stops a backup within seconds while it is cloning or uploading", async () => {
@@ -224,7 +227,7 @@ describe("B8: backup and restore failures are reported and leave no files behind
       await running.job.reaches(phase);
       const asked = performance.now();
       running.job.child.kill("SIGTERM");
-      await failsWith(running.job, /^the Job was ended by SIGTERM$/);
+      await failsWith(running.job, /^the Job was terminated by SIGTERM$/);
       expect(performance.now() - asked).toBeLessThan(15_000);
       nothingLeft(running.config);
     }
@@ -254,11 +257,14 @@ describe("B8: backup and restore failures are reported and leave no files behind
     };
     const other = join(cluster.directory, "other-key");
     writeFileSync(other, "f".repeat(64));
-    await failsWith(restoring({ key: other }), /is encrypted with key [0-9a-f]{16}; got key [0-9a-f]{16}$/);
-    await failsWith(restoring({ key: undefined }), /is encrypted .* and no key was given/);
+    await failsWith(
+      restoring({ key: other }),
+      /is encrypted with key [0-9a-f]{16}, but the supplied key is [0-9a-f]{16}$/,
+    );
+    await failsWith(restoring({ key: undefined }), /is encrypted .* but no key was supplied/);
     await failsWith(
       restoring({ data: small("small-volume", 50) }),
-      /needs .* GiB, and the volume has 0.05 GiB free/,
+      /needs .* GiB, but the volume has only 0.05 GiB free/,
     );
 
     const part = join(storeOf(cluster).path, config.path, "data.0000.tar.zst");
@@ -266,7 +272,7 @@ describe("B8: backup and restore failures are reported and leave no files behind
     const broken = Buffer.from(good);
     broken[MIB] = ~(broken[MIB] ?? 0);
     writeFileSync(part, broken);
-    await failsWith(restoring(), /^data\.0000\.tar\.zst is broken: its sha256 is/);
+    await failsWith(restoring(), /^data\.0000\.tar\.zst is corrupt: its sha256 is/);
     expect(leftIn(data)).toEqual([]);
     writeFileSync(part, good);
 
@@ -281,7 +287,7 @@ describe("B8: backup and restore failures are reported and leave no files behind
     await running.job.reaches("copying");
     const killed = performance.now();
     process.kill(await primary.mysqldPid(), "SIGKILL");
-    await failsWith(running.job, /^copying from shop-0: /);
+    await failsWith(running.job, /^failed to clone shop-0: /);
     expect(performance.now() - killed).toBeLessThan(30_000);
     nothingLeft(running.config);
   });

@@ -74,7 +74,7 @@ test("an existing member does not reinitialise a missing data directory unless i
   await rm(join(member.directory, "mysql"), { recursive: true });
   expect(await member.tryRun(1, { verb: "startMysqld" }, BOOT_MS)).toMatchObject({
     type: "failed",
-    reason: expect.stringMatching(/mysql is gone or empty/),
+    reason: expect.stringMatching(/mysql is missing or empty/),
     dataLost: true,
   });
   await member.store.save({ ...member.store.durable, abstain: true, cloning: true });

@@ -37,7 +37,7 @@ const untilFound = (what: string, sql: string) => waitUntil(what, async () => (a
 async function endsAndComesBack(): Promise<void> {
   const pid = await b.pid();
   await b.mysql.stop({ clean: true, limitMs: 50_000 });
-  const end = () => b.logged.find((line) => line.includes(`mysqld ${pid} ended`));
+  const end = () => b.logged.find((line) => line.includes(`mysqld ${pid} exited`));
   await waitUntil("mysqld to exit", () => end() !== undefined);
   expect(end()).toContain("code 0");
   wire.allow(Infinity);

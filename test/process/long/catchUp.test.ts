@@ -41,10 +41,12 @@ async function behind() {
 
 test("throttles commits while a voter lags, then restores the user's commit delay", async () => {
   const { primary, late, release } = await behind();
-  expect((await primary.status()).phase).toContain(`commits take 20 ms longer for ${late.name} to catch up`);
+  expect((await primary.status()).phase).toContain(
+    `delaying commits by 20 ms so that ${late.name} can catch up`,
+  );
   release();
   await untilDelay(primary, USERS_OWN);
-  expect((await primary.status()).phase).not.toContain("longer");
+  expect((await primary.status()).phase).not.toContain("delaying commits");
 });
 
 test("removes the throttling delay from a former primary", async () => {

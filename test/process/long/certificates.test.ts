@@ -157,7 +157,7 @@ test("clones a member through the replication port after its certificate is rene
     await waitUntil("the replication port", () => donor.mysql.snapshot().membersPort === ADMIN_PORT);
     const entrance = { host: donor.host, port: ADMIN_PORT };
     const loads = (): number =>
-      donor.logged.filter((line) => /^certificate for members loaded/.test(line)).length;
+      donor.logged.filter((line) => /^loaded the replication certificate/.test(line)).length;
     const before = loads();
     await renewCertificate(join(lab.directory, "tls"), { commonName: "renewed" });
     await waitUntil("the certificate to be loaded", () => loads() > before, PATIENCE_MS);

@@ -39,7 +39,7 @@ test("three empty members form a cluster with one published primary and two repl
       await replica.probe("/replica"),
       await replica.probe("/readyz"),
     ]).toEqual([503, 200, 200]);
-    expect((await replica.status()).phase).toBe(`replicates from ${primary.name}`);
+    expect((await replica.status()).phase).toBe(`replicating from ${primary.name}`);
   }
   await prepareTable(cluster);
 });

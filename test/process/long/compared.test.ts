@@ -85,8 +85,8 @@ test("verification reports the table, key range and instance of a difference wit
   const { different } = await compared("second");
   expect(different.map(({ table, what }) => `${table}: ${what}`).sort()).toEqual([
     `app.keyless: ${replica.name} has 1499 rows instead of 1500`,
-    `app.names: ${replica.name} has other values`,
-    `app.numbers: ${replica.name} has other values`,
+    `app.names: ${replica.name} has different values`,
+    `app.numbers: ${replica.name} has different values`,
   ]);
   const parts = Object.fromEntries(different.map(({ table, part }) => [table, part]));
   expect(parts["app.keyless"]).toBe("the whole table");

@@ -48,7 +48,8 @@ test("the application gets exactly max_connections connections", async () => {
 });
 
 test("the status reports that the primary is writable but connections are exhausted", async () => {
-  const says = "open for writes; connections are used up (all 40 of app): new ones are refused";
+  const says =
+    "open for writes; the connection limit has been reached (40 in use by user app), so new connections are rejected";
   await waitUntil("the phase", async () => (await primary.status()).phase.includes(says));
 });
 
@@ -73,7 +74,7 @@ test("a restarted replica reconnects while connections are exhausted", async () 
   const replica = cluster.instances.find((each) => each !== primary);
   process.kill(await (replica as Instance).mysqldPid(), "SIGKILL");
   await cluster.settled();
-  expect((await primary.status()).phase).toMatch(/used up/);
+  expect((await primary.status()).phase).toMatch(/connection limit has been reached/);
 });
 
 test("the event scheduler does not count against max_connections=1", async () => {
@@ -87,7 +88,7 @@ test("the event scheduler does not count against max_connections=1", async () =>
     expect(await only.sql(readConnectionsUsedUp(["porpoise", "porpoise_repl"]))).toEqual([]);
     const clients: Connection[] = [];
     await waitUntil("a client", async () => clients.push(await connectApp(only.host, 5_000)) > 0);
-    await waitUntil("the phase", async () => (await only.status()).phase.includes("all 1 of app"));
+    await waitUntil("the phase", async () => (await only.status()).phase.includes("1 in use by user app"));
     for (const client of clients) client.destroy();
   } finally {
     await alone.close();

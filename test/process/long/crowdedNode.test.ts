@@ -28,5 +28,5 @@ test("a member starts without native AIO when the node's limit is exhausted", as
   await member.attach();
   await member.run(0, { verb: "startMysqld" }, BOOT_MS);
   expect(await member.sql("SELECT @@innodb_use_native_aio native")).toEqual([{ native: 0 }]);
-  expect(member.logged.some((line) => line.includes("no asynchronous requests left"))).toBe(true);
+  expect(member.logged.some((line) => line.includes("no asynchronous I/O slots left"))).toBe(true);
 });

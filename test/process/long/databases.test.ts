@@ -193,7 +193,7 @@ test("restores databases to a point in time without affecting others, and revert
 
   await run("INSERT INTO shop.sales VALUES (2026, 4)");
   expect(await exchangeJob("aaaaaaaa", "giveUp")).toEqual({
-    error: expect.stringMatching(/in use already/) as string,
+    error: expect.stringMatching(/already in use/) as string,
   });
   expect(await exchangeJob("aaaaaaaa", "revert")).toEqual({ refused: [] });
   expect([await bothNow(), await databasesNow()]).toEqual([bad, []]);
@@ -214,12 +214,18 @@ test("restores dropped databases while skipping a GTID, and removes the staging 
 test("names the database that cannot be restored separately and leaves no staging data", async () => {
   await failsWith(
     ["shop"],
-    /^a foreign key leads from shop to other databases, or back: whose of stock.reserved on shop.customers. Name/,
+    /^a foreign key links shop to databases that are not being restored: whose from stock.reserved to shop.customers. Include/,
   );
-  await failsWith(["app", "sales"], /^there is no database sales; there are: app, shop, stock$/);
+  await failsWith(
+    ["app", "sales"],
+    /^database sales does not exist\. Available databases: app, shop, stock$/,
+  );
   await run("CREATE VIEW app.ours AS SELECT 1 AS one");
-  await failsWith(["app"], /^app.ours belongs to porpoise@\S+, who has SYSTEM_USER/);
+  await failsWith(
+    ["app"],
+    /^cannot replace app.ours, because its definer porpoise@\S+ has the SYSTEM_USER privilege/,
+  );
   await run("DROP VIEW app.ours", "ALTER DATABASE app READ ONLY = 1");
-  await failsWith(["app"], /^app is read-only: make it writable/);
+  await failsWith(["app"], /^cannot restore the read-only database app\. Turn off READ ONLY/);
   await run("ALTER DATABASE app READ ONLY = 0");
 }, 900_000);

@@ -214,9 +214,9 @@ test("corrects and reports manual changes to a declared user", async () => {
     ["GRANT EXECUTE ON PROCEDURE shop.p TO watched", "EXECUTE on PROCEDURE `shop`.`p` revoked"],
     ["GRANT FILE, BACKUP_ADMIN ON *.* TO watched WITH GRANT OPTION", "FILE, GRANT OPTION on *.* revoked"],
     ["GRANT extra TO watched", "role 'extra'@'%' revoked"],
-    ["ALTER USER watched REQUIRE SSL ACCOUNT LOCK", "terms of 'watched'@'%' set"],
+    ["ALTER USER watched REQUIRE SSL ACCOUNT LOCK", "account options of 'watched'@'%' updated"],
     ["ALTER USER watched PASSWORD EXPIRE", "password of 'watched'@'%' set"],
-    ["DROP USER watched", "'watched'@'%' made"],
+    ["DROP USER watched", "'watched'@'%' created"],
     ["ALTER USER watched IDENTIFIED BY 'another'", "password of 'watched'@'%' set"],
   ];
   const told = (): string => leader.mysql.declared().users[0]?.corrected?.what ?? "";
@@ -300,7 +300,7 @@ test("roles can be declared in any order and are active at login", async () => {
   const grants = [{ scope: "shop.*", preset: "readOnly" as const }];
   const member = user("member", { roles: ["team"] });
   const [alone] = all(await declare({ users: [member] }));
-  expect(alone).toContain("refused: MySQL: Unknown authorization ID `team`@`%`");
+  expect(alone).toMatch(/refused: MySQL rejected a change \(.+\): Unknown authorization ID `team`@`%`/);
   const team = user("team", { locked: true, grants });
   expect(all(await declare({ users: [member, team] }))).toEqual(["applied", "applied"]);
   const client = (await logIn("member", "pw"))!;
@@ -315,8 +315,8 @@ test("leaves existing users and databases alone until adopted, and rejects a sec
   await leader.sql("CREATE DATABASE theirs");
   const objects = { users: [user("theirs")], databases: [database("theirs")] };
   expect(all(await declare(objects))).toEqual([
-    "refused: Database theirs is in MySQL already, and this object has not made it. Set spec.adopt: true to take it over.",
-    "refused: theirs@% is in MySQL already, and this object has not made it. Set spec.adopt: true to take it over.",
+    "refused: Database theirs already exists in MySQL and was not created by this MySQLDatabase. Set spec.adopt: true to adopt it.",
+    "refused: Account theirs@% already exists in MySQL and was not created by this MySQLUser. Set spec.adopt: true to adopt it.",
   ]);
   await declare({
     users: [{ ...user("theirs"), present: false }],
@@ -332,7 +332,7 @@ test("leaves existing users and databases alone until adopted, and rejects a sec
   expect(await logsIn("theirs", "pw")).toBe(true);
   const second = user("theirs", { owner: "sales/theirs", adopt: true });
   expect(all(await declare({ users: [user("theirs"), second] }))[1]).toBe(
-    "refused: theirs@% belongs to MySQLUser retail/theirs.",
+    "refused: Account theirs@% belongs to MySQLUser retail/theirs.",
   );
   await declare({ users: [user("theirs"), { ...second, present: false }] });
   expect(await logsIn("theirs", "pw")).toBe(true);
@@ -346,7 +346,7 @@ test("rejects declarations of system accounts and of accounts from the cluster's
     expect(report.users.every(({ why }) => why !== undefined)).toBe(true);
   }
   const role = await declare({ users: [user("climber", { roles: ["porpoise_repl"] })] });
-  expect(all(role)).toEqual(["refused: porpoise_repl is reserved."]);
+  expect(all(role)).toEqual(["refused: The user name porpoise_repl is reserved. Choose another name."]);
   expect(await leader.sql("SELECT user, host, authentication_string FROM mysql.user")).toEqual(before);
 });
 
@@ -383,7 +383,7 @@ test("a former primary discards the declared accounts document", async () => {
   await leader.run(2, { verb: "fence" });
   expect(leader.mysql.declared()).toEqual({ isComplete: false, users: [], databases: [] });
   const wanted = { clusterId: CLUSTER, revision: "x", users: [], databases: [] };
-  expect(leader.mysql.declare(wanted)).toBe("this member does not lead, or is not open for writes yet");
+  expect(leader.mysql.declare(wanted)).toBe("this member is not the primary, or is not writable yet");
   await lead(2);
   expect(leader.mysql.declared().revision).toBeUndefined();
 });

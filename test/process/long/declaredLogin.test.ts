@@ -82,7 +82,10 @@ test("a new primary keeps the account but needs the accounts document to be sent
     409,
   );
   const other = await after.ask("PUT", "/v1/accounts", documentOf("another-cluster", {}));
-  expect([other.status, other.body]).toEqual([409, expect.stringContaining("which is not this member's")]);
+  expect([other.status, other.body]).toEqual([
+    409,
+    expect.stringContaining("this member does not belong to that cluster"),
+  ]);
   await tell(after);
 });
 

@@ -96,7 +96,7 @@ test("the new application password works before it reaches the Secret, and the o
   leader.logged.splice(0);
   leader.has({ ...SECRETS, app: { ...SECRETS.app, password: "next-pw" } });
   await waitUntil("the agent has seen it", () =>
-    leader.logged.some((line) => /^account made .*app:app/.test(line)),
+    leader.logged.some((line) => /^provisioned the account .*app:app/.test(line)),
   );
   expect(await both()).toEqual(["ok", "ok"]);
   await declare(login(next));

@@ -147,7 +147,7 @@ describe("an encrypted dump of all databases", () => {
     ]);
     expect([leftIn(config.scratch), leftIn(join(cluster.directory, "tmp"))]).toEqual([[], []]);
     const text = readFileSync(join(storeOf().path, path, "manifest.json"), "utf8");
-    expect(() => parseManifest(path, text)).toThrow(/is of a dump: it holds statements/);
+    expect(() => parseManifest(path, text)).toThrow(/describes a logical backup \(SQL dump\)/);
   });
 
   test("bootstraps a new cluster with identical contents", async () => {
@@ -229,7 +229,7 @@ describe("a dump of selected databases", () => {
 
   test("reports an unknown database and lists the existing ones", async () => {
     const { config, job } = dumpJob("33333333", { databases: ["shop", "sales"] });
-    await failsWith(job, /^there is no database sales; there are: a-b c, app, shop$/);
+    await failsWith(job, /^database sales does not exist\. Available databases: a-b c, app, shop$/);
     expect([leftIn(join(storeOf().path, config.path)), leftIn(config.scratch)]).toEqual([[], []]);
   });
 });
@@ -239,7 +239,7 @@ test("a dump fails promptly, names the source and leaves no files when the sourc
   await job.reaches("copying");
   const killed = performance.now();
   process.kill(await source.mysqldPid(), "SIGKILL");
-  await failsWith(job, new RegExp(`^copying from ${source.name}: `));
+  await failsWith(job, new RegExp(`^failed to clone ${source.name}: `));
   expect(performance.now() - killed).toBeLessThan(60_000);
   expect([leftIn(join(storeOf().path, config.path)), leftIn(config.scratch)]).toEqual([[], []]);
 });

@@ -51,7 +51,7 @@ test("a single instance with an emptied data directory stays unready, reports wh
   await primary.start();
   const phase = async (): Promise<string> => (await primary.status()).phase;
   await waitUntil("the reason", async () =>
-    (await phase()).startsWith("its data directory is gone or empty"),
+    (await phase()).startsWith("the data directory is missing or empty"),
   );
   await sleep(3_000);
   expect(await primary.status()).toMatchObject({ role: "replica", ready: false, term });

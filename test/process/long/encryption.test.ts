@@ -135,7 +135,7 @@ test("after a key change, running members reseal their keyrings and a stopped me
     async () => /key of Secret shop-keyring/.test((await away.status()).phase),
     LONG_MS,
   );
-  expect((await away.status()).phase).toContain("beside the new one as key.former");
+  expect((await away.status()).phase).toContain("add it to the Secret as key.former");
   expect(await readdir(join(away.directory, "data/mysql"))).toContain("mysql.ibd");
   await cluster.writeKey({ current: "second key, long enough", former: FIRST });
   await cluster.settled({ limitMs: LONG_MS });
@@ -153,7 +153,9 @@ test("restoring a backup of encrypted data requires the user's key", async () =>
   const data = join(cluster.directory, "restored");
   const wanted = { store, path: config.path, data, clusterId: cluster.intent.clusterId };
   const without = startJob(cluster.directory, "restore", restoreConfig(cluster, wanted));
-  expect((await without.ended).result).toEqual({ error: expect.stringContaining("the data are encrypted") });
+  expect((await without.ended).result).toEqual({
+    error: expect.stringContaining("data is encrypted at rest"),
+  });
   const restore = restoreConfig(cluster, { ...wanted, encryption: encryptionOf(cluster, "restore") });
   expect(await startJob(cluster.directory, "restore", restore).ended).toMatchObject({ code: 0 });
   expect(await textIn(data, TEXT)).toEqual([]);

@@ -151,7 +151,7 @@ test("restoring an encrypted physical backup without its key fails and gives the
   const { code, result } = await fill(plain, encrypted, await backUp(encrypted, "backup"));
   expect({ code, result }).toEqual({
     code: 1,
-    result: { error: expect.stringMatching(/the data are encrypted: give the cluster spec.encryption/) },
+    result: { error: expect.stringMatching(/data is encrypted at rest\. Set spec.encryption/) },
   });
 });
 

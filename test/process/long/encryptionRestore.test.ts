@@ -157,7 +157,7 @@ test("an in-place restore can be reverted after the key was replaced and the old
 
 test("restores an older backup in place with the previous key, and restarts after the restore is accepted", async () => {
   const closed =
-    /^key of Secret shop-keyring does not open .*: another key has closed its data\. Put that one/;
+    /^key key of Secret shop-keyring cannot decrypt .*, which was encrypted with a different key\. Add that key/;
   expect((await prepare()).result).toEqual({ error: expect.stringMatching(closed) });
   await cluster.writeKey({ current: SECOND, former: FIRST });
   expect(await prepare()).toMatchObject({ code: 0 });

@@ -81,5 +81,5 @@ test("after key rotation, all members recover every row from a simultaneous cras
   const primary = await cluster.settled({ limitMs: LONG_MS });
   expect(await verdict(cluster, primary, writers)).toEqual(CLEAN);
   for (const { logFile } of cluster.instances)
-    expect(await readFile(logFile, "utf8")).not.toContain("mysqld does not start");
+    expect(await readFile(logFile, "utf8")).not.toContain("mysqld failed to start");
 });

@@ -89,7 +89,7 @@ test("mysqld can use the pod's grace period to shut down", async () => {
   await sleep(43_000);
   process.kill(pid, "SIGCONT");
   await ended;
-  expect(await readFile(instance.logFile, "utf8")).toMatch(new RegExp(`mysqld ${pid} ended: code 0`));
+  expect(await readFile(instance.logFile, "utf8")).toMatch(new RegExp(`mysqld ${pid} exited: code 0`));
   expect(await hostOf(instance)).toMatchObject({ running: false });
   await comesBackWithoutCopy(instance, []);
 });
@@ -104,7 +104,7 @@ test("a mysqld that exceeds the grace period is killed and rejoins without a clo
   await waitUntil("relaxed durability", async () => (await hostOf(instance)).relaxed === true);
   const { pid, ended } = await stopSlowly(instance);
   await ended;
-  expect(await readFile(instance.logFile, "utf8")).toMatch(new RegExp(`mysqld ${pid} ended: SIGKILL`));
+  expect(await readFile(instance.logFile, "utf8")).toMatch(new RegExp(`mysqld ${pid} exited: SIGKILL`));
   await comesBackWithoutCopy(instance, []);
 });
 

@@ -127,7 +127,7 @@ test("schema verification names a table whose dumped definition MySQL rejects, a
   mkdirSync(scratch);
   const proving = prove(scripts, { program, options: {}, scratch, lostDefiners: [], clients, signal });
   await expect(proving).rejects.toThrow(
-    /^MySQL does not take back what it says of table s\.odd: ERROR 1067 /,
+    /^the dump cannot be reloaded, because MySQL rejects its own definition of table s\.odd: ERROR 1067 /,
   );
   expect(readdirSync(scratch)).toEqual([]);
 });

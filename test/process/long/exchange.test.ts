@@ -143,7 +143,7 @@ test("the swap is rejected when another database has gained a foreign key into i
     "CREATE TABLE other.likes (customer INT UNSIGNED, CONSTRAINT who FOREIGN KEY (customer) REFERENCES shop.customers (id))",
   );
   await expect(take("restored")).rejects.toThrow(
-    /who of other.likes on shop.customers. Name those databases, too/,
+    /who from other.likes to shop.customers. Include those databases in the restore/,
   );
   await run("DROP DATABASE other");
 });
@@ -195,7 +195,7 @@ test("discards the staging databases only if the swap record exists", async () =
   await take("restored");
   await run(`RENAME TABLE porpoise.restore_${ID}_served TO porpoise.hidden`);
   await expect(inSession((ask) => discard(ask, ID))).rejects.toThrow(
-    /^somebody has deleted porpoise.restore_aaaaaaaa_served.* porpoise_former_aaaaaaaa_shop, /,
+    /^table porpoise.restore_aaaaaaaa_served, .* has been deleted.* porpoise_former_aaaaaaaa_shop, /,
   );
   await run(`RENAME TABLE porpoise.hidden TO porpoise.restore_${ID}_served`);
   await take("former");

@@ -110,7 +110,7 @@ test("the first primary commits its barrier, accepts writes and replicates the b
 
 test("a barrier transaction is never attempted twice in one term", async () => {
   const end = await a.tryRun(1, { verb: "barrier", clusterId: CLUSTER });
-  expect(end).toMatchObject({ type: "failed", reason: expect.stringMatching(/tried before/) });
+  expect(end).toMatchObject({ type: "failed", reason: expect.stringMatching(/has already been executed/) });
   // The session must not be left with a foreign GTID.
   expect(
     await a.run(1, { verb: "mark", to: b.id, marker: `${CLUSTER.slice(0, -1)}e:1000001` }),
@@ -241,7 +241,7 @@ test("errant transactions are saved and reported before a clone overwrites them"
   const gone = "m-9.00000000";
   expect(await c.tryRun(2, { verb: "clone", donor: gone, ...known, leader: gone })).toMatchObject({
     type: "cloneAborted",
-    reason: expect.stringMatching(/^cloning from m-9\.00000000: .*(ECONNREFUSED|ENOTFOUND)/),
+    reason: expect.stringMatching(/^failed to clone from m-9\.00000000: .*(ECONNREFUSED|ENOTFOUND)/),
   });
   expect(await c.sql("SELECT @@super_read_only closed, @@offline_mode offline")).toEqual([
     { closed: 1, offline: 1 },
@@ -252,7 +252,7 @@ test("errant transactions are saved and reported before a clone overwrites them"
   await a.sql("UNINSTALL PLUGIN clone");
   expect(await c.tryRun(2, { verb: "clone", donor: a.id, ...known })).toMatchObject({
     type: "cloneAborted",
-    reason: expect.stringMatching(/^cloning from /),
+    reason: expect.stringMatching(/^failed to clone from /),
   });
   expect(await c.sql("SELECT @@clone_max_data_bandwidth mib, @@clone_max_concurrency threads")).toEqual([
     { mib: 64, threads: 4 },
@@ -313,7 +313,9 @@ test("saves and reports the transactions that precede the damage in a corrupt bi
   expect(await b.run(3, { verb: "rewind", electedSet })).toMatchObject({ result: "impossible", errant: "" });
   await b.run(3, { verb: "clone", donor: a.id, ...(await elected(a, electedSet)) }, BOOT_MS);
   const told = b.events.filter(({ type }) => type === "discarded").slice(-2);
-  const kept = expect.stringMatching(/^kept in part in \S+: 1 of 3 not whole, binlog\.\d+ is damaged at \d+/);
+  const kept = expect.stringMatching(
+    /^kept in part in \S+: 1 of 3 transactions missing or incomplete: binlog\.\d+ is corrupt at offset \d+/,
+  );
   // Reported twice: from the logs before mysqld starts, then from the server, which has less information.
   expect(told).toEqual([told[0], told[0]]);
   expect(told[0]).toMatchObject({ gtids, kept });
@@ -331,7 +333,7 @@ test("a member is cloned even if mysqld cannot start on its data", async () => {
   expect(told).toMatchObject([
     { gtids: "", kept: expect.stringMatching(/^not kept: binlog\.\d+ is not a binary log/) },
   ]);
-  expect(b.logged.some((line) => line.includes("it begins anew"))).toBe(true);
+  expect(b.logged.some((line) => line.includes("starting on an empty data directory"))).toBe(true);
   expect(await readdir(b.directory)).not.toContain("mysql.old");
   await expectEqual([a, b]);
 });
@@ -344,7 +346,7 @@ test("never clones from a donor whose volume was emptied, and falls back to the 
   expect(await b.tryRun(3, fromNobody)).toMatchObject({
     type: "cloneAborted",
     reason: expect.stringMatching(
-      /^cloning from \S+: it has nothing after term 0, and this member has term \d$/,
+      /^failed to clone from \S+: its data is older than this member's \(election term 0, compared with \d\)$/,
     ),
   });
   await expectEqual([a, b]);

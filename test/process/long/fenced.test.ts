@@ -42,7 +42,7 @@ test("a fenced replica stops mysqld, reports who fenced it and stays fenced acro
   await isFenced(replica);
   const { phase, fenced, ready, configuration } = await replica.status();
   expect({ phase, fenced, ready, voters: configuration?.voters.length }).toEqual({
-    phase: "is fenced by alice since 2026-11-21T12:00:00Z: its mysqld is off until it is unfenced",
+    phase: "fenced by alice since 2026-11-21T12:00:00Z; mysqld is stopped until the instance is unfenced",
     fenced: FENCE,
     ready: false,
     voters: 3,

@@ -172,7 +172,9 @@ describe("stored account digests", () => {
     await leader.sql(`DELETE FROM porpoise.account WHERE name = '${LAST}'`);
     const from = leader.logged.length;
     const made = (): string[] =>
-      leader.logged.slice(from).flatMap((line) => /^account made .*"account":"(.*)"/.exec(line)?.[1] ?? []);
+      leader.logged
+        .slice(from)
+        .flatMap((line) => /^provisioned the account .*"account":"(.*)"/.exec(line)?.[1] ?? []);
     await nextReign();
     await waitUntil("all accounts to be checked", () => made().includes(LAST));
     return made();

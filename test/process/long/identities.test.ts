@@ -92,12 +92,12 @@ test("a credentials error names the identity and the endpoint that were tried", 
   ]).map((one) => (one as { readonly error?: string }).error);
   expect(errors).toEqual(
     [
-      /looked for arn:aws:iam::1:role\/backups by the token of the pod's ServiceAccount \(IRSA\) at http\S+ \(Not authorized/,
+      /looked for arn:aws:iam::1:role\/backups using the token of the pod's ServiceAccount \(IRSA\) at http\S+ \(Not authorized/,
       /looked for the EKS Pod Identity of the pod's ServiceAccount at http\S+\/v1\/credentials/,
       /looked for AWS_ROLE_ARN \(IRSA\) and AWS_CONTAINER_CREDENTIALS_FULL_URI \(EKS Pod Identity\)/,
       /looked for the Workload Identity of the pod's ServiceAccount at metadata.google.internal/,
       /looked for AZURE_CLIENT_ID, AZURE_TENANT_ID, AZURE_FEDERATED_TOKEN_FILE \(Azure Workload Identity\)/,
-      /^Azure refuses client, the identity of the pod's ServiceAccount, at http\S+ \(AADSTS700213/,
+      /^Azure rejected client, the identity of the pod's ServiceAccount, at http\S+ \(AADSTS700213/,
     ].map((pattern) => expect.stringMatching(pattern) as string),
   );
 }, 900_000);

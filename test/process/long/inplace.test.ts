@@ -119,7 +119,7 @@ test("rejects a data swap while the cluster accepts writes", async () => {
   const clusterId = "7d3c1a52-0000-4000-8000-000000000199";
   expect(await exchange.ask({ step: "swap", take: "prepared", clusterId })).toMatchObject({
     status: 409,
-    answer: { reason: `${chosen.name} does not know that the cluster is closed` },
+    answer: { reason: `${chosen.name} has not been notified yet that the cluster is closed to clients` },
   });
   expect((await cluster.settled()).name).toBe(chosen.name);
 });

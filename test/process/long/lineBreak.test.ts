@@ -22,7 +22,8 @@ beforeAll(async () => {
 afterAll(() => lab.close());
 
 /** Counts how often the application or root account has been created or updated. */
-const made = (): number => leader.logged.filter((line) => /^account made .*(app|root):/.test(line)).length;
+const made = (): number =>
+  leader.logged.filter((line) => /^provisioned the account .*(app|root):/.test(line)).length;
 
 /** Lists the passwords with which the application and root can log in. */
 async function taken(...passwords: string[]): Promise<string[]> {

@@ -133,5 +133,5 @@ test("rotates a log even if it is not printed, and deletes a rotated log after p
     await watch.look();
     return !existsSync(`${path}.1`);
   });
-  expect(printed.some(({ msg = "" }) => /more entries were not printed/.test(msg))).toBe(true);
+  expect(printed.some(({ msg = "" }) => /omitted \d+ log entr(y|ies)/.test(msg))).toBe(true);
 });

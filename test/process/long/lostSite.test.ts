@@ -147,11 +147,11 @@ test("a partitioned site saves and undoes its extra writes, then replicates desp
     )
     .then((status) => ({ givenUp: status.givenUp ?? status.problem }));
   expect(givenUp).toMatch(
-    new RegExp(`^${lost.length} transactions \\(.+\\), on shop-\\d kept in discarded/.+\\.binlog\\.$`),
+    new RegExp(`^${lost.length} transactions \\(.+\\) on shop-\\d, kept in discarded/.+\\.binlog\\.$`),
   );
   expect(await kept("a")).toBe(lost.length);
   await waitUntil("it waits for a member of b", async () =>
-    /shop-2 must serve/.test((await step("a", 1, ["shop-2"])()).waitsFor ?? ""),
+    /shop-2 in the promoted cluster to become ready/.test((await step("a", 1, ["shop-2"])()).waitsFor ?? ""),
   );
   expect(await sums(await sites.leader("a"))).toBe(before);
 
@@ -206,7 +206,7 @@ test("a demoted site rejects writes as soon as its pods restart, before any cont
       120_000,
     );
     const { givenUp } = await sites.until("b", ({ isCurrent }) => isCurrent === true, step("b", epoch));
-    expect(givenUp).toBe("Nothing: the other site had every change.");
+    expect(givenUp).toBe("Nothing: the other cluster had every change.");
   } finally {
     await writer.stop();
   }
@@ -229,7 +229,7 @@ test("a site whose extra transactions cannot be undone saves and reports them an
   );
   expect(phase).toBe("returns");
   expect(problem).toMatch(
-    /^only this site has 2 transactions .+ kept in discarded.+ cannot be undone: \S+ has ALTER TABLE\. /,
+    /^only this cluster has 2 transactions .+ kept in discarded.+ automatic rollback is not possible: transaction \S+ contains ALTER TABLE\. /,
   );
   expect(await kept("a")).toBe(keptBefore + 2);
   expect(await sums(await sites.leader("a"))).toBe(before);

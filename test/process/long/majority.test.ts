@@ -44,7 +44,7 @@ test("two instances and a witness resume writes after losing the primary, which 
   if (!witness || !survivor) throw new Error("no witness or no survivor");
   const small = await witness.status();
   expect(small).toMatchObject({ role: "witness", ready: true, mysqld: "down" });
-  expect(small.phase).toMatch(/^witness; hears shop-\d, primary of term 1$/);
+  expect(small.phase).toMatch(/^witness; connected to shop-\d, the primary in term 1$/);
   expect(small.received).toBeUndefined();
   expect((await survivor.status()).configuration).toMatchObject({ witnesses: [small.memberId], k: 1 });
   expect([await witness.probe("/livez"), await witness.probe("/readyz")]).toEqual([200, 200]);
@@ -76,7 +76,8 @@ test("the survivor of two instances without a witness does not promote itself, a
   const [survivor] = others(primary);
   if (!survivor) throw new Error("no survivor");
   await primary.end();
-  const alone = /^hears no leader; asks who would elect it in term \d+ \(1 of 2 votes\)$/;
+  const alone =
+    /^no primary is reachable; checking whether it could be elected in term \d+ \(1 of 2 votes\)$/;
   // A member that its leader needs for quorum waits four times as long before it starts an election.
   const asks = async (): Promise<boolean> => alone.test((await survivor.status()).phase);
   await waitUntil("the survivor to request votes", asks);

@@ -190,7 +190,11 @@ test("I6: behind a proxy, exclusion succeeds only once the member stops receivin
   const end = await a.tryRun(1, verb);
   const receiver = (await c.sql("SHOW REPLICA STATUS"))[0]?.["Replica_IO_Running"];
   // The receiver keeps reconnecting, unless the disconnect stops it permanently (error 13122).
-  if (receiver !== "No") expect(end).toMatchObject({ type: "failed", reason: /receives on here/ });
+  if (receiver !== "No")
+    expect(end).toMatchObject({
+      type: "failed",
+      reason: expect.stringMatching(/failed to stop .* from replicating from the primary/),
+    });
   expect(await threadsOf(b)).toEqual(ofB);
   await c.run(1, { verb: "stopReceiver" });
   expect(await a.run(1, verb)).toEqual({ type: "excluded", term: 1, member: c.id });

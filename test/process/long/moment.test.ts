@@ -255,14 +255,17 @@ test("a replay failure reports MySQL's error and the transaction", async () => {
   const written = past.find(({ gtid }) => gtid.endsWith(":63"))?.gtid ?? "";
   await refused(
     { to: { latest: true }, skipGtids: written },
-    /^the replay has stopped: .*executing transaction '[0-9a-f-]{36}:103'.*Can't find record in 'orders'/,
+    /^binary log replay failed: .*executing transaction '[0-9a-f-]{36}:103'.*Can't find record in 'orders'/,
   );
 });
 
 test("B1: reports a missing or corrupt segment, a late target and a wrong key, leaving the volume empty", async () => {
   const piece = join(directory, "store", CLUSTER, "log/0000000003.json");
   renameSync(piece, `${piece}.away`);
-  await refused({ to: { beforeGtid: accident } }, /it lacks 20 transactions .* Piece 3 is not in the store/);
+  await refused(
+    { to: { beforeGtid: accident } },
+    /it is missing 20 transactions .* Segment 3 is not in the store/,
+  );
   renameSync(`${piece}.away`, piece);
 
   const { data } = JSON.parse(readFileSync(piece, "utf8")) as { data: string };
@@ -273,15 +276,24 @@ test("B1: reports a missing or corrupt segment, a late target and a wrong key, l
   writeFileSync(file, broken);
   await refused(
     { to: { beforeGtid: accident } },
-    /^piece 3 of the archive: .*\.binlog\.zst is broken: its sha256/,
+    /^cannot read binary log segment 3: .*\.binlog\.zst is corrupt: its sha256/,
   );
   rmSync(file);
-  await refused({ to: { beforeGtid: accident } }, /^the archive is not whole: .*\.binlog\.zst is missing/);
+  await refused(
+    { to: { beforeGtid: accident } },
+    /^the binary log archive is incomplete: .*\.binlog\.zst is missing/,
+  );
   writeFileSync(file, good);
 
   const later = timeOf((past.at(-1)?.committed ?? 0) + 2 * HOUR);
-  await refused({ to: { time: later } }, /is later than what was archived: the latest moment is/);
+  await refused(
+    { to: { time: later } },
+    /is after the end of the binary log archive: the latest restorable time is/,
+  );
   const key = join(directory, "other-key");
   writeFileSync(key, "f".repeat(64));
-  await refused({ to: { latest: true }, key }, /is encrypted with key [0-9a-f]{16}; got key [0-9a-f]{16}/);
+  await refused(
+    { to: { latest: true }, key },
+    /is encrypted with key [0-9a-f]{16}, but the supplied key is [0-9a-f]{16}/,
+  );
 });

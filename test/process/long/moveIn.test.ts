@@ -187,17 +187,17 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
   });
 
   test("rejects a source with an untrusted certificate", async () => {
-    expect(await copy({ ca: undefined })).toMatch(/^localhost:\d+ cannot be read: .*certificate/);
+    expect(await copy({ ca: undefined })).toMatch(/^cannot connect to localhost:\d+: .*certificate/);
   });
 
   test("reports all blockers together, with statements that fix them", async () => {
     const error = (await copy()) ?? "";
-    expect(error).toMatch(/The account lacks rights.+Only InnoDB/);
+    expect(error).toMatch(/The migration account is missing privileges.+Only InnoDB/);
     expect(error.includes("binlog_format is MIXED")).toBe(series === "mariadb");
     expect(leftIn(data)).toEqual([]);
     const statements = error.match(/(SET GLOBAL|GRANT|ALTER TABLE) [^;]+(?=;)/g) ?? [];
     await outside.run(statements);
-    expect(error.includes("into the Secret as password-api")).toBe(isOld);
+    expect(error.includes("to the Secret as password-api")).toBe(isOld);
     if (isOld) writeFileSync(join(source.outside.account, "password-api"), "Api-old-1");
   });
 
@@ -296,8 +296,8 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
     console.log(
       `from ${origin}: ${report.tables} tables, ${report.rows} rows compared; ${JSON.stringify(report.skipped)}`,
     );
-    expect(report).toMatchObject({ done: true, instances: ["shop-0", "the old server"] });
-    expect(report.different).toMatchObject([{ table: "app.floats", what: "shop-0 has other values" }]);
+    expect(report).toMatchObject({ done: true, instances: ["shop-0", "the source server"] });
+    expect(report.different).toMatchObject([{ table: "app.floats", what: "shop-0 has different values" }]);
     await outside.run(unlogged(16_777_215));
   }, 600_000);
 

@@ -85,5 +85,5 @@ test("a member stays available and reports an option that mysqld cannot start wi
   const refused = async (): Promise<Readonly<Record<string, string>>> =>
     (await replica.status()).options?.refused ?? {};
   await waitUntil("the rejected option to be reported", async () => "innodb_page_size" in (await refused()));
-  expect((await refused())["innodb_page_size"]).toMatch(/mysqld ended while starting: .*page size/i);
+  expect((await refused())["innodb_page_size"]).toMatch(/mysqld exited during startup: .*page size/i);
 });

@@ -37,7 +37,7 @@ async function lead(term: number): Promise<void> {
 /** Expires the system accounts once the new primary has finished updating them. */
 async function expire(): Promise<void> {
   await waitUntil("its accounts", () =>
-    member.logged.some((line) => /^account made .*porpoise"}/.test(line)),
+    member.logged.some((line) => /^provisioned the account .*porpoise"}/.test(line)),
   );
   await waitUntil("the passwords to expire", async () => {
     const connection = await member.connect(SECRETS.system, true);

@@ -74,7 +74,7 @@ test("the Stalled condition names a missing limit, and pods are created once it 
   const says = "forbidden: failed quota: all: must specify limits.cpu for: mysql. Set it in spec.resources;";
   await waitUntil("the Stalled message", async () => (await stalled("lacking")).includes(says), 30_000);
   expect(await stalled("lacking")).toMatch(
-    /^True QuotaExceeded Kubernetes makes no pod of shop-0, shop-1, shop-2: pods "shop-0-0" is forbidden/,
+    /^True QuotaExceeded Kubernetes cannot create the pods for shop-0, shop-1, shop-2: pods "shop-0-0" is forbidden/,
   );
   await apply("lacking", both);
   await waitUntil("three pods", async () => (await pods("lacking")).join() === ALL.join(), 60_000);

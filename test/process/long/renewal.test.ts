@@ -47,7 +47,7 @@ async function send(instance: Instance, text: string, sha256 = shaOf(text)): Pro
   await waitUntil("the previous bundle to be verified", async () => {
     const { status, body } = await instance.renew(text, sha256);
     answer = [status, body];
-    return !body.includes("on trial");
+    return !body.includes("still being verified");
   });
   return answer;
 }
@@ -98,7 +98,7 @@ test("rejects a bundle that has the wrong SHA-256 or cannot start, and keeps the
   const agent = await instance.agentPid();
   expect(await send(instance, bundle, shaOf("something else"))).toEqual([
     400,
-    expect.stringMatching(/SHA-256 is [0-9a-f]{64}, the header/),
+    expect.stringMatching(/SHA-256 is [0-9a-f]{64}, but the x-sha256 header/),
   ]);
   expect(await send(instance, "this is no program (")).toEqual([
     422,
@@ -121,7 +121,7 @@ test("rolls back an accepted bundle that keeps exiting, and reports why", async 
   const status = await instance.status();
   expect(status.bundle).toEqual({
     sha256: before?.sha256,
-    refused: "the bundle was started 3 times and never held; last: code 3",
+    refused: "the new agent exited shortly after starting on all 3 attempts; last exit: code 3",
   });
   expect(status.pid?.mysqld).toBe(pid?.mysqld);
 });

@@ -209,7 +209,7 @@ describe("a snapshot", () => {
       const target = targetOf({ data });
       renameSync(target.datadir, partialOf(target));
       for (let retry = 0; retry < 2; retry += 1)
-        await expect(jobOn(data)({}, undisturbed)).rejects.toThrow("has used this volume");
+        await expect(jobOn(data)({}, undisturbed)).rejects.toThrow("has already modified this volume");
       expect(existsSync(target.note)).toBe(false);
     });
   });

@@ -53,7 +53,7 @@ test("learners replicate without acknowledging, and a delayed learner serves no 
     { Value: "2" },
   ]);
   expect([await learner.probe("/replica"), await late.probe("/replica")]).toEqual([200, 503]);
-  expect((await late.status()).phase).toMatch(/replicates from .*, 3600 s late on purpose/);
+  expect((await late.status()).phase).toMatch(/replicating from .* with a configured delay of 3600 s/);
   // Every transaction is newer than the delay, so all are received and none is applied.
   await written(50);
   const [row] = await late.sql("SHOW REPLICA STATUS");

@@ -24,8 +24,8 @@ test("a fenced mysqld shuts down cleanly when its pod terminates", async () => {
   await a.run(2, { verb: "fence" });
   await a.mysql.watchdog(false); // The Raft core disarms the watchdog in the same way.
   await a.mysql.stop({ clean: true, limitMs: BOOT_MS });
-  await waitUntil("mysqld to exit", () => a.logged.some((line) => /mysqld \d+ ended: /.test(line)));
-  expect(a.logged.join("\n")).toMatch(/mysqld \d+ ended: code 0/);
+  await waitUntil("mysqld to exit", () => a.logged.some((line) => /mysqld \d+ exited: /.test(line)));
+  expect(a.logged.join("\n")).toMatch(/mysqld \d+ exited: code 0/);
 });
 
 test("I2: a writable mysqld is never stopped with SIGTERM, which would acknowledge waiting commits", async () => {
@@ -73,7 +73,7 @@ test("I7: the watchdog kills mysqld when the agent's heartbeat expires, and not 
   a.mysql.beat(lastUntil);
   await a.exited(from);
   expect(performance.now()).toBeGreaterThanOrEqual(lastUntil);
-  expect(a.logged.join("\n")).toMatch(/watchdog: no beat/);
+  expect(a.logged.join("\n")).toMatch(/watchdog: killing mysqld/);
 });
 
 /**

@@ -84,7 +84,9 @@ test.runIf(isOn)("an 8.0 backup restores on 8.4, and 9.7 rejects it with the upg
   };
   expect(await restoreOn(SKIPPING)).toEqual({
     code: 1,
-    result: { error: expect.stringMatching(/MySQL skips no series\. Restore it into a cluster of 8\.4,/) },
+    result: {
+      error: expect.stringMatching(/cannot skip a release series\. Restore it into a MySQL 8\.4 cluster,/),
+    },
   });
   expect(await restoreOn(NEXT)).toMatchObject({ code: 0, result: { path: made.path } });
 });

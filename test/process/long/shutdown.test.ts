@@ -26,8 +26,8 @@ test("a writable mysqld that starts shutting down is killed, and the cluster fai
   // A shutdown takes at least 0.7 s and returns OK for commits that are still waiting at 0.66 s (mysql.md,
   // Waiting commits).
   const log = await readFile(primary.logFile, "utf8");
-  expect(log).toContain("is shutting down: killing it");
-  expect(log).toMatch(new RegExp(`mysqld ${pid} ended: (SIGKILL|dying)`));
+  expect(log).toContain("is shutting down while it is the primary; killing it");
+  expect(log).toMatch(new RegExp(`mysqld ${pid} exited: (SIGKILL|dying)`));
 });
 
 test("a terminating former primary forwards late clients to the new primary", async () => {

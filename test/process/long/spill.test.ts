@@ -30,7 +30,7 @@ beforeAll(async () => {
   await leader.run(1, { verb: "barrier", clusterId: CLUSTER });
   await leader.run(1, { verb: "open" });
   await waitUntil("the application's account", () =>
-    leader.logged.some((line) => /^account made .*app:/.test(line)),
+    leader.logged.some((line) => /^provisioned the account .*app:/.test(line)),
   );
   const app = await client();
   await app.query("CREATE TABLE pads (id INT AUTO_INCREMENT PRIMARY KEY, pad VARCHAR(1024) NOT NULL)");

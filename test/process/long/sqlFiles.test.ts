@@ -141,8 +141,8 @@ test.each<[string, () => SqlSource, RegExp]>([
     "a definer that does not exist",
     () => folder("definer", { "1.sql": "\r\nCREATE DEFINER=ghost VIEW v AS SELECT 1;" }),
     TESTED.takesLostDefiners === true
-      ? /^ConfigMap definer, 1\.sql: there is no account ghost@%\. It names a DEFINER that does not exist: create/
-      : /^ConfigMap definer, 1\.sql, line 2: ERROR 1227 .* It names a DEFINER that does not exist: create/,
+      ? /^ConfigMap definer, 1\.sql: the definer account ghost@% does not exist\. Create the DEFINER account/
+      : /^ConfigMap definer, 1\.sql, line 2: ERROR 1227 .* Create the DEFINER account/,
   ],
   [
     "a syntax error in a Secret without its text",

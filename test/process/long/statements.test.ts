@@ -59,7 +59,7 @@ test("a slowly replicating large commit completes, is named in the status and is
   console.log(`24 MB at 3 MB/s: ${Math.round(ms)} ms; writes waited for ${by}`);
   expect(ms, "the commit must outlast the stall timeout").toBeGreaterThan(2 * STALLED_MS);
   expect(told("stalled", from)).toEqual([]);
-  const its = `the commit of connection ${loader.threadId} (app from 127.0.0.1) to reach replicas, `;
+  const its = `the commit of connection ${loader.threadId} (app from 127.0.0.1) to reach replicas (`;
   expect(by?.startsWith(its), by).toBe(true);
   expect(told("blocked", from)).toHaveLength(1);
   await waitUntil("nobody waits any more", () => a.mysql.snapshot().blocked === undefined);
@@ -90,7 +90,7 @@ test("a link failure during a large commit is reported as a stall promptly", asy
   link.bytesPerSecond = 3 * MB;
   const load = loader.query(rows(24)).catch(() => undefined);
   await waitUntil("the commit to start replicating", () =>
-    /MB of it sent/.test(a.mysql.snapshot().blocked?.by ?? ""),
+    /MB sent so far/.test(a.mysql.snapshot().blocked?.by ?? ""),
   );
   expect(told("stalled", from)).toEqual([]);
   link.bytesPerSecond = 0;
@@ -138,7 +138,7 @@ test("a switchover does not wait for a long statement to roll back", async () =>
   };
   await waitUntil("a large uncommitted change", async () => (await changed()) > 80_000, 60_000);
   expect((await a.mysql.unfinished())?.what).toMatch(
-    /^what connection \d+ \(app from 127\.0\.0\.1\) has done in \d+ s, [\d,]+ rows changed$/,
+    /^the transaction of connection \d+ \(app from 127\.0\.0\.1\), running for \d+ s with [\d,]+ rows changed$/,
   );
   const [from, rowsChanged] = [a.events.length, await changed()];
   const started = performance.now();

@@ -120,7 +120,7 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
       const impatient = await openStore(server.config(wire.port), SHORT);
       wire.breaks({ of: "request", after: 5 * MIB, times: Infinity });
       const message = await refusal(impatient.put("broken/lost", Readable.from(bytes(LARGE))));
-      expect(message).toMatch(/: it does not answer \(\w+\); check its address/);
+      expect(message).toMatch(/: it is not responding \(\w+\); check its address/);
       wire.breaks({ of: "request", after: 0, times: 0 });
       expect(await keysOf(store, "broken/lost")).toEqual([]);
     });
@@ -188,14 +188,14 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
       const credentials = secretIn(directory, { ...wrong, ...azure }, "wrong");
       for (const message of await errors({ credentials }))
         expect(message).toMatch(
-          /^\S+ backups at \S+: it refuses the credentials \(\w+\); correct the Secret of the store$/,
+          /^\S+ backups at \S+: the credentials were rejected \(\w+\); correct the store's Secret$/,
         );
     });
 
     test("report a refused connection", async () => {
       const [port = 0] = await freePorts(1);
       for (const message of await errors(server.config(port)))
-        expect(message).toMatch(/: it does not answer \(ECONNREFUSED\); check its address/);
+        expect(message).toMatch(/: it is not responding \(ECONNREFUSED\); check its address/);
     });
 
     test("report a server that never responds", async () => {
@@ -204,7 +204,7 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
       await new Promise<void>((listening) => silent.listen(port, "127.0.0.1", listening));
       const begun = performance.now();
       for (const message of await errors(server.config(port)))
-        expect(message).toMatch(/: it does not answer \(ETIMEDOUT\); check its address/);
+        expect(message).toMatch(/: it is not responding \(ETIMEDOUT\); check its address/);
       expect(performance.now() - begun).toBeLessThan(5 * 2 * SHORT.patienceMs);
       silent.close();
     });
@@ -227,7 +227,7 @@ test("S3 over HTTPS trusts a private CA only when it is configured", async () =>
   expect(await sha256(await store.get("a"))).toBe(await sha256(bytes(LARGE)));
   const trusting = await openStore(server.config());
   expect(await refusal(trusting.put("a", text("a")))).toMatch(
-    /: its certificate is not trusted \(\w+\); name a Secret/,
+    /: its certificate is not trusted \(\w+\); set the store's caSecretName/,
   );
   await server.child.stop();
 });
@@ -244,7 +244,7 @@ describe("a full store", () => {
     const store = await openStore({ kind: "directory", path: join(mount, "directory") });
     const message = await refusal(store.put("a", Readable.from(bytes(LARGE))));
     expect(message).toBe(
-      `directory ${mount}/directory: it is full (ENOSPC); make room in it, or make it larger`,
+      `directory ${mount}/directory: it is full (ENOSPC); free up space or increase its capacity`,
     );
     expect(await keysOf(store, "")).toEqual([]);
     await store.put("b", text("there is room again"));

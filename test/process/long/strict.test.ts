@@ -132,7 +132,8 @@ test("strict clients can connect after certificate renewal, without a restart or
   expect(await python(former.ca.certificate)).toMatch(/Missing (Authority|Subject) Key Identifier/i);
   const connected = await connect(former.ca.certificate);
   const pid = await member.pid();
-  const loads = (): number => member.logged.filter((line) => line.startsWith("certificate loaded")).length;
+  const loads = (): number =>
+    member.logged.filter((line) => line.startsWith("loaded the server certificate")).length;
   await waitUntil("the first certificate to be loaded", () => loads() > 0);
   const before = loads();
   mount(next);

@@ -92,7 +92,7 @@ test("reports and does not apply an init_connect that would block every login", 
   const refused = async (): Promise<string | undefined> =>
     (await only.status()).options?.refused?.["init_connect"];
   await waitUntil("the rejected option to be reported", async () => (await refused()) !== undefined);
-  expect(await refused()).toBe("nobody could log in with it: Unknown character set: 'utf8mb5'");
+  expect(await refused()).toBe("this value would make every login fail: Unknown character set: 'utf8mb5'");
   const client = await connectApp(only.host, 5_000);
   await client.query("SELECT 1");
   client.destroy();
@@ -104,7 +104,7 @@ test("reports the accounts for which init_connect fails", async () => {
   const client = await connectApp(only.host, 5_000);
   await expect(client.query("SELECT 1")).rejects.toThrow();
   const told = async (): Promise<boolean> =>
-    /fails at the login of app\b.*, who is cut off: error 1227/.test(
+    /logins of app\b.* are rejected because init_connect fails with error 1227/.test(
       (await only.status()).options?.refused?.["init_connect"] ?? "",
     );
   await waitUntil("the failing account to be reported", told, 30_000);

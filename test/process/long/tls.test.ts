@@ -65,7 +65,7 @@ test("both members present a renewed certificate without a write or a replicatio
 test("invalid certificate files are logged and leave the current certificate in effect", async () => {
   writeFileSync(join(files, "tls.crt"), "torn");
   const told = (): string | undefined =>
-    leader.logged.find((line) => line.startsWith("certificate not loaded"));
+    leader.logged.find((line) => line.startsWith("failed to load the server certificate"));
   await waitUntil("the load error to be logged", () => told() !== undefined);
   expect(told()).toContain("Unable to get certificate");
   expect(shownCertificate(leader)).toBe("renewed");

@@ -41,5 +41,8 @@ test("without the Performance Schema, a clone killed after dropping the data cou
   await waitUntil("the clone to start", async () => (id = await copying()) !== undefined);
   await sleep(2_000);
   await member.sql(`KILL QUERY ${id}`);
-  expect(await end).toMatchObject({ type: "failed", reason: expect.stringMatching(/^cloning from /) });
+  expect(await end).toMatchObject({
+    type: "failed",
+    reason: expect.stringMatching(/^failed to clone from /),
+  });
 });

@@ -109,7 +109,7 @@ describe.runIf(TESTED_SERIES === "8.0")("the upgrade operation from 8.0 to 8.4",
     expect((await readInstances()).filter(({ version }) => version === "8.4.2")).toHaveLength(1);
     world.cancel("cancelled");
     const { result = "" } = await finish("cancelled");
-    expect(result).toMatch(/^Cancelled\. Put back: version 8\.0\..* rebuild shop-\d$/);
+    expect(result).toMatch(/^Cancelled\. Reverted spec\.version to 8\.0\..* rebuild shop-\d$/);
     await reconcileUntil("8.0 to refuse the converted data", () =>
       JSON.stringify(world.cluster().status).includes("Downgrade is not supported"),
     );

@@ -1,6 +1,6 @@
 import java.sql.*;
 
-/** Logs in by an address, with the account named after it if any, and prints how the connection is encrypted. */
+/** Connects with a JDBC URL and an optional user and password, and prints the TLS cipher. */
 class Address {
     public static void main(String[] words) throws SQLException {
         try (Connection db = words.length > 1 ? DriverManager.getConnection(words[0], words[1], words[2]) : DriverManager.getConnection(words[0]);

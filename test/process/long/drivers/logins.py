@@ -1,4 +1,4 @@
-"""SQLAlchemy's pool, whose connections live for a second. Each new one reads the password from the files of a pod."""
+"""An SQLAlchemy pool whose connections last one second. Each reads its password from a pod's mounted Secret."""
 import glob
 import json
 import os
@@ -23,7 +23,7 @@ def work():
         try:
             with engine.connect() as connection:
                 connection.execute(text("DO 1"))
-        except Exception as error:  # Of whatever library.
+        except Exception as error:  # Each library has its own exception types.
             counts["refused" if "(1045," in str(error) else "others"] += 1
         time.sleep(0.1)
 

@@ -22,7 +22,7 @@ def ask(statement, values=()):
 
 
 def write(n):
-    # As before and after each request.
+    # Django does this before and after each request.
     close_old_connections()
     try:
         if n == 1:

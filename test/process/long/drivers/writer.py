@@ -1,4 +1,4 @@
-"""Writes numbered rows for ever: each until it is there. `write(n)` makes one try."""
+"""Writes numbered rows indefinitely, retrying each until it exists. `write(n)` makes one attempt."""
 import json
 import os
 import time
@@ -15,7 +15,7 @@ def go(write):
     while True:
         try:
             write(n)
-        except Exception as error:  # Of whatever library.
+        except Exception as error:  # Each library has its own exception types.
             if "1062" not in str(error):
                 tell(error=str(error).split("\n")[0])
                 time.sleep(0.2)
