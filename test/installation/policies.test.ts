@@ -39,7 +39,7 @@ const asked = (account: string, verb: "create" | "replace", object: object): Pro
     [verb, "--dry-run=server", `--as=${account}`, "-f", "-"],
     JSON.stringify(object),
   ).then(
-    () => "taken",
+    () => "accepted",
     (error: unknown) => String(error),
   );
 
@@ -82,7 +82,7 @@ afterAll(async () => {
 test("the example policies allow the controller to create a cluster", async () => {
   const query = { apiVersion: "apps/v1", kind: "StatefulSet", namespace };
   await waitUntil("its StatefulSets", async () => (await kube.list(query)).length === 4, PATIENCE_MS);
-  expect(await asked(CONTROLLER, "create", await ownSet())).toBe("taken");
+  expect(await asked(CONTROLLER, "create", await ownSet())).toBe("accepted");
 });
 
 describe("the controller's service account cannot create a StatefulSet", () => {
@@ -156,7 +156,7 @@ describe("backup Jobs", () => {
       async () => (await kube.list(query)).length > 0,
       PATIENCE_MS,
     );
-    expect(await asked(CONTROLLER, "create", await ownJob())).toBe("taken");
+    expect(await asked(CONTROLLER, "create", await ownJob())).toBe("accepted");
   });
 
   test.each<{ name: string; change: object; says: string }>([
@@ -192,7 +192,7 @@ test("the archive Deployment is allowed, but not with a hostPath volume", async 
     place: { place: { nfs: { server: "nas", path: "/mysql" } } },
   };
   const made = deploymentOf(input, settings);
-  expect(await asked(CONTROLLER, "create", made)).toBe("taken");
+  expect(await asked(CONTROLLER, "create", made)).toBe("accepted");
   const files = { name: "store", hostPath: { path: "/" } };
   const text = JSON.stringify(made).replace(/\{"name":"store","nfs":.*?\}\}/, JSON.stringify(files));
   expect(await asked(CONTROLLER, "create", JSON.parse(text) as object)).toContain("nothing of their node");
@@ -223,12 +223,12 @@ describe("a cluster's service account", () => {
   test.each(["shop-primary", "shop-replicas", "shop-reports"])(
     "can write the EndpointSlice %s",
     async (name) => {
-      expect(await asked(account, "create", slice(name, name))).toBe("taken");
+      expect(await asked(account, "create", slice(name, name))).toBe("accepted");
     },
   );
 
   test("can write the EndpointSlice for its Service's second IP family", async () => {
-    expect(await asked(account, "create", slice("shop-primary.second", "shop-primary"))).toBe("taken");
+    expect(await asked(account, "create", slice("shop-primary.second", "shop-primary"))).toBe("accepted");
     expect(await asked(account, "create", slice("shop-primary.second", "web"))).toContain("of the same name");
   });
 
@@ -251,7 +251,7 @@ describe("custom service accounts for pods", () => {
   const tenant = ["--as=ann", "--as-group=retail-developers", "--as-group=system:authenticated"];
   const says = (verb: string, object: object): Promise<string> =>
     kubectl(api.kubeconfig, [verb, "--dry-run=server", ...tenant, "-f", "-"], JSON.stringify(object)).then(
-      () => "taken",
+      () => "accepted",
       (error: unknown) => String(error),
     );
 
@@ -262,7 +262,7 @@ describe("custom service accounts for pods", () => {
       async () => (await says("create", named("web", cloud))).includes(refusal),
       PATIENCE_MS,
     );
-    expect(await says("create", named("web", {}))).toBe("taken");
+    expect(await says("create", named("web", {}))).toBe("accepted");
     expect(await says("create", named("web", { readReplicas: [{ name: "eu", ...cloud }] }))).toContain(
       refusal,
     );
@@ -277,7 +277,7 @@ describe("custom service accounts for pods", () => {
     await kubectl(api.kubeconfig, [...at, "create", "rolebinding", "pods", "--role=pods", "--user=ann"]);
     await waitUntil(
       "the permission to take effect",
-      async () => (await says("create", named("web", cloud))) === "taken",
+      async () => (await says("create", named("web", cloud))) === "accepted",
       PATIENCE_MS,
     );
     await kubectl(api.kubeconfig, [...at, "delete", "rolebinding", "pods"]);
@@ -295,14 +295,14 @@ describe("custom service accounts for pods", () => {
       PATIENCE_MS,
     );
     const account = `system:serviceaccount:${namespace}:cloud`;
-    expect(await asked(account, "create", slice("shop-primary", "shop-primary"))).toBe("taken");
+    expect(await asked(account, "create", slice("shop-primary", "shop-primary"))).toBe("accepted");
     expect(await asked(account, "create", slice("web", "web"))).toContain("of its own Services alone");
     // A user who cannot create pods can still change the cluster's other fields.
     await waitUntil(
       "the permission to be revoked",
-      async () => (await says("create", named("web", cloud))) !== "taken",
+      async () => (await says("create", named("web", cloud))) !== "accepted",
       PATIENCE_MS,
     );
-    expect(await says("apply", named("shop", { ...cloud, instances: 5 }))).toBe("taken");
+    expect(await says("apply", named("shop", { ...cloud, instances: 5 }))).toBe("accepted");
   });
 });

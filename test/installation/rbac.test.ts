@@ -27,7 +27,6 @@ import { WARNED } from "../samples/admission/warned";
 import { asker, type Ask } from "../samples/ask";
 import { waitUntil } from "../../testkit/waits";
 import { backUp } from "./backups";
-import { CERT_MANAGER, certManagers } from "./certManager";
 import { HELD } from "./heldRights";
 
 /** Generous enough for two busy cores. */
@@ -106,6 +105,21 @@ describe("the controller", () => {
 /** Kubernetes only lets an account create a Role whose permissions it holds itself. */
 let handedOn: ReadonlySet<string> = new Set();
 
+const CERT_MANAGER = "cert-manager.io/v1";
+
+/** Builds a schemaless cert-manager CRD. cert-manager itself does not run, so nothing is issued. */
+function buildCertManagerCrd(kind: string): KubeObject {
+  const [group = "", version = ""] = CERT_MANAGER.split("/");
+  const plural = `${kind.toLowerCase()}s`;
+  const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+  const versions = [{ name: version, served: true, storage: true, schema }];
+  return {
+    ...{ apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" },
+    metadata: { name: `${plural}.${group}` },
+    spec: { group, scope: "Namespaced", names: { kind, plural }, versions },
+  } as KubeObject;
+}
+
 const CLUSTER = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace: "bench-0", name: "shop" };
 
 /** Creates, changes, restarts and scales in a cluster, then deletes it with its data. */
@@ -141,7 +155,7 @@ async function live(installation: TestInstallation): Promise<void> {
   await backUp({ kube, namespace: CLUSTER.namespace, patienceMs: PATIENCE_MS });
 
   // Request a certificate from cert-manager and report that it is being issued.
-  for (const kind of ["Certificate", "CertificateRequest"]) await kube.apply(certManagers(kind));
+  for (const kind of ["Certificate", "CertificateRequest"]) await kube.apply(buildCertManagerCrd(kind));
   await apply({ ...whole, tls: { issuer: { name: "company" } } });
   const certificate = { ...CLUSTER, apiVersion: CERT_MANAGER, kind: "Certificate", name: "shop-issued" };
   await waitUntil("the Certificate", async () => (await kube.get(certificate)) !== undefined, PATIENCE_MS);

@@ -1,4 +1,4 @@
-# The rule by which OpenShift's API server refuses EndpointSlices with the addresses of pods, written for any Kubernetes.
+# Simulates the OpenShift rule that restricts who can write pod addresses to an EndpointSlice.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -33,7 +33,7 @@ spec:
   policyName: restricted-endpoints
   validationActions: [Deny]
 ---
-# Kubernetes' own controller has the right there.
+# OpenShift grants this permission to the built-in EndpointSlice controller.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

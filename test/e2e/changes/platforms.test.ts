@@ -20,7 +20,7 @@ import { startPathProxy } from "./pathProxy";
 
 const SHOP: ClusterRef = { namespace: "porpoise-e2e-platforms", name: "shop" };
 const scenario = (name: string, tell: () => Promise<void>): void => storyOf(name, tell, SHOP);
-const POLICY = readFileSync(join(__dirname, "openshift.yaml"), "utf8");
+const POLICY = readFileSync(join(CHECKOUT, "test/e2e/changes/openshift.yaml"), "utf8");
 
 /** Runs `npx pepr deploy` and returns its output. */
 const deploy = (env: Record<string, string> = {}): Promise<string> =>
