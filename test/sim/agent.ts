@@ -1,6 +1,6 @@
 /**
- * One process of the agent: the real core, and a runner that keeps the contract of agent/raft/types.ts in
- * true time.
+ * A simulated agent process: the real Raft core, and a runner that implements the contract of
+ * agent/raft/types.ts. "True time" is the simulation's global clock, as opposed to a member's local clock.
  */
 import type {
   Action,
@@ -24,24 +24,24 @@ export interface Core {
   initialState(durable: Durable, tuning: Tuning, dataless?: boolean): State;
 }
 
-/** What the process needs of its pod and of the simulation. */
+/** The process's dependencies on its pod and the simulation. */
 export interface AgentHost {
   readonly name: string;
   readonly clock: Clock;
   readonly random: Random;
   readonly core: Core;
-  /** How fast this machine's clock runs against true time. */
+  /** The speed of this machine's clock relative to true time. */
   readonly clockRate: number;
   readonly tuning: Tuning;
   readonly dataless: boolean;
-  /** The volume is full: then the process has ended. */
+  /** If the volume is full, kills the process and returns true. */
   diskFull(): boolean;
   readonly verbs: Omit<PortHost, "after" | "post" | "stalledUntil">;
   stalledUntil(): number;
   diskDelay(): number;
-  /** The state is on disk. */
+  /** Called when the state has reached the disk. */
   stored(durable: Durable): void;
-  /** `to`: a member's id, or an instance's name. */
+  /** `to` is a member ID or an instance name. */
   send(to: string, message: Message): void;
   beat(untilTrue: number): void;
   watchdog(armed: boolean): void;
@@ -89,7 +89,7 @@ export class AgentProcess {
     return this.bootedAt + (local - this.zero) / this.host.clockRate;
   }
 
-  /** The clock leaps ahead. */
+  /** Shifts the local clock by `ms`. */
   jump(ms: number): void {
     this.zero += ms;
     this.armTimer();
@@ -101,7 +101,7 @@ export class AgentProcess {
     if (!this.busy) this.work();
   }
 
-  /** SIGKILL. A write under way may have reached the disk or not. */
+  /** Simulates SIGKILL. A write in progress may or may not reach the disk. */
   kill(): void {
     this.alive = false;
     this.port.kill();
@@ -145,7 +145,7 @@ export class AgentProcess {
     this.host.stepped(this, event, before, step);
   }
 
-  /** @returns true when the next actions must wait; then it continues by itself */
+  /** Returns true if the next actions must wait. Processing then resumes automatically. */
   // oxlint-disable-next-line complexity -- one case for each action
   private carryOut(action: Action): boolean {
     const { host } = this;
@@ -222,7 +222,7 @@ export class AgentProcess {
     const local = this.host.core.nextDeadline(this.state);
     if (local === undefined) return;
     const at = this.trueTime(local);
-    if (this.timerAt !== undefined && this.timerAt <= at) return; // Too early is harmless: the timer is set again.
+    if (this.timerAt !== undefined && this.timerAt <= at) return; // A timer that fires early is set again.
     this.timerAt = at;
     const late = this.host.random.between(0.05, 3);
     this.host.clock.at(Math.max(at, this.host.clock.now) + late, () => {

@@ -1,6 +1,7 @@
 /**
- * Writers of unique rows. They use the published primary, and often any other member that accepts them: a
- * stale primary must not be able to answer OK. Also writes the leader's nudge rows, as the agent does.
+ * Simulated clients that write unique rows. They usually use the published primary, but often try other
+ * members, because a stale primary must never return OK. Also writes the leader's nudge rows, as the agent
+ * does.
  */
 import type { Member } from "./member";
 import type { Clock } from "./clock";
@@ -8,13 +9,12 @@ import type { Judge } from "./invariants";
 import type { Random } from "./random";
 
 const WRITERS = 3;
-/** A client gives up an unanswered commit and opens a new connection. */
+/** After this time, a client abandons its commit and opens a new connection. */
 const PATIENCE_MS = 1_500;
 
-/** Commits that wait this long make a leader hand over (protocol.md, Stalled primaries: 10 s). */
+/** Commits that wait this long trigger a switchover (protocol.md, Stalled primaries: 10 s). */
 const STALLED_MS = 4_000;
 
-/** What the clients need of the simulation. */
 export interface ClientsHost {
   readonly clock: Clock;
   readonly random: Random;
@@ -66,7 +66,7 @@ export class Clients {
     return published !== undefined && random.odds(0.7) ? published : random.pick(members);
   }
 
-  /** False: the member does not accept clients. */
+  /** Returns false if the member does not accept writes. */
   write(member: Member, then: () => void): boolean {
     const { mysqld } = member;
     if (!mysqld.openForWrites || mysqld.full || mysqld.stoppedUntil > this.sim.clock.now) {
@@ -83,8 +83,8 @@ export class Clients {
   }
 
   /**
-   * Waiting commits without progress, or a new semi-sync client: a later row frees them (mysql.md, Lost
-   * acknowledgements).
+   * If commits are stuck or a semi-sync replica has connected, writes a row whose acknowledgement releases
+   * the waiting commits (mysql.md, Lost acknowledgements).
    */
   private nudge(member: Member, last: Seen): void {
     const { clock } = this.sim;

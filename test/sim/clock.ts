@@ -1,6 +1,6 @@
 /**
- * Simulated time in ms: a heap of functions to run. Those of the same time run in the order in which they
- * were added.
+ * Simulated time in milliseconds, with a heap of scheduled callbacks. Callbacks due at the same time run in
+ * insertion order.
  */
 interface Entry {
   readonly time: number;
@@ -32,7 +32,7 @@ export class Clock {
     this.at(this.now + ms, run);
   }
 
-  /** Runs the next function. False when it is due after `limit`: then the time is `limit`. */
+  /** Runs the next callback. If none is due by `limit`, advances to `limit` and returns false. */
   tick(limit: number): boolean {
     const first = this.heap[0];
     if (first === undefined || first.time > limit) {

@@ -1,13 +1,13 @@
 /**
- * The controller as the agents see it: an intent that reaches each at another time, and pods that come and
- * go. It deletes the pod of a removed member only when the leader's configuration no longer contains it, and
- * adopts the id of a recovered cluster.
+ * The controller from the agents' point of view: it creates and deletes pods, and its intent reaches each
+ * agent at a different time. It deletes a removed member's pod only after the member has left the leader's
+ * configuration, and it adopts the ID of a recovered cluster.
  */
 import type { IntendedMember, Tuning, ZoneRule } from "../../agent/raft";
 import type { Judge } from "./invariants";
 import type { Intent, Member } from "./member";
 
-/** The first members of a cluster, and how many pods may join later. */
+/** A cluster's initial members, and the number of spare pods that may join later. */
 export interface Shape {
   readonly voters: number;
   readonly witness?: boolean;
@@ -15,7 +15,6 @@ export interface Shape {
   readonly spares?: number;
 }
 
-/** What the controller needs of the simulation. */
 export interface ControllerHost {
   readonly judge: Pick<Judge, "openTerms">;
   readonly wantedTuning: Tuning;
@@ -55,7 +54,7 @@ export class Controller {
     ];
   }
 
-  /** What every agent receives; `initialised` once a primary has been open. */
+  /** The intent for every agent. `initialised` is true once a primary has accepted writes. */
   get intent(): Intent {
     const { clusterId, former, wanted: members, rebuildDiverged, sim } = this;
     const initialised = sim.judge.openTerms.size > 0;
@@ -66,7 +65,7 @@ export class Controller {
 
   wants = (name: string): IntendedMember | undefined => this.wanted.find((one) => one.name === name);
 
-  /** Data voters, then all: of the wanted ones. */
+  /** Lists the names of the desired members that have one of these roles. */
   names(...roles: readonly IntendedMember["role"][]): string[] {
     return this.wanted.filter(({ role }) => roles.includes(role)).map(({ name }) => name);
   }
@@ -82,7 +81,7 @@ export class Controller {
   drop(name: string | undefined): void {
     const rest = this.wanted.filter((one) => one.name !== name);
     if (!rest.some(({ role }) => role === "voter")) return;
-    // Two voters, one of them lost, cannot change their configuration: only a recovery helps.
+    // Two voters cannot change their configuration after losing one. That needs quorum recovery.
     if (this.sim.losses > 0 && rest.filter(({ role }) => role !== "learner").length < 3) return;
     this.wanted = rest;
     this.sim.trace?.(`wanted: ${JSON.stringify(this.wanted)}`);
@@ -104,7 +103,7 @@ export class Controller {
     }
   }
 
-  /** Whether the member has the present intent: with an older one it may still add or remove a member. */
+  /** A member with an outdated intent may still add or remove a voter. */
   isHeardBy({ agent, held }: Member): boolean {
     const heard = (agent === undefined ? held : agent.state.intent)?.members;
     return heard === this.wanted || JSON.stringify(heard) === JSON.stringify(this.wanted);

@@ -1,6 +1,6 @@
 /**
- * The faults of a schedule: a list made from the seed, so that a failing schedule shrinks by leaving faults
- * out.
+ * Generates a schedule's faults from its seed. They form a list, so that a failing schedule can be shrunk by
+ * omitting faults.
  */
 import { mayLoseData } from "./dataLoss";
 import { changeMembership, type MembershipFault } from "./membershipFaults";
@@ -44,14 +44,14 @@ export type FaultKind =
   | MembershipFault;
 
 export interface Fault {
-  /** True ms after the round's beginning: the cluster is open. */
+  /** Milliseconds of true time after the start of the round, when the cluster is writable. */
   readonly at: number;
-  /** 0 = the first round. The next begins when the cluster has settled again. */
+  /** Rounds are numbered from 0. The next round starts when the cluster has settled. */
   readonly round?: number;
   readonly kind: FaultKind;
-  /** Index of the member; the leader's where the kind says so. */
+  /** The index of the target member. Kinds that target the leader use it only if there is no leader. */
   readonly member: number;
-  /** ms: how long it lasts, or until the restart. */
+  /** The duration of the fault, or the time until the restart. */
   readonly ms: number;
 }
 
@@ -95,7 +95,7 @@ const WEIGHTS: readonly (readonly [FaultKind, number])[] = [
 ];
 const TOTAL = WEIGHTS.reduce((sum, [, weight]) => sum + weight, 0);
 
-/** A schedule's faults within `spanMs`, in their order. They often come in bursts. */
+/** Returns faults within `spanMs`, sorted by time. They often come in bursts. */
 export function faultsFor(
   random: Random,
   members: number,
@@ -118,7 +118,8 @@ export function faultsFor(
 }
 
 /**
- * In one of twelve schedules, by random numbers of its own, so that the other faults of a seed stay the same.
+ * Adds the fault to one schedule in twelve. It uses a separate generator, so that a seed's other faults stay
+ * the same.
  */
 function seldom(
   kind: FaultKind,
@@ -140,7 +141,6 @@ function kindOf(random: Random): FaultKind {
   return "heal";
 }
 
-/** Injects a fault now. */
 // oxlint-disable-next-line complexity -- one case for each kind, none deeper than a line or two
 export function inject(sim: Simulation, { kind, member: index, ms }: Fault): void {
   const { clock, network, members, names } = sim;
@@ -209,14 +209,14 @@ export function inject(sim: Simulation, { kind, member: index, ms }: Fault): voi
     case "clockJump":
       sim.clocksJumped = true;
       return member.agent?.jump(ms);
-    case "clockStandsStill": // As a paused virtual machine, which does not notice it afterwards.
+    case "clockStandsStill": // Like a paused virtual machine that is unaware of the pause afterwards.
       sim.clocksJumped = true;
       member.stalledUntil = member.mysqld.stoppedUntil = clock.now + ms;
       return member.agent?.jump(-ms);
     case "fullDisk":
       member.fullUntil = clock.now + ms;
       return;
-    case "newTiming": // Each member learns of it at another time.
+    case "newTiming": // Each member receives the new timing at a different time.
       sim.wantedTuning = sim.tuningFor(sim.random.between(700, 4_000));
       return;
     case "verbsFail":
@@ -228,13 +228,13 @@ export function inject(sim: Simulation, { kind, member: index, ms }: Fault): voi
     case "apiDown":
       sim.apiDownUntil = clock.now + 2 * ms;
       return;
-    case "lateNetwork": // What was sent long ago arrives now.
+    case "lateNetwork": // Some messages arrive long after they were sent.
       network.lateness = 0.1;
       network.loss = 0.05;
       return;
     case "rebuild": // Counts as a loss of data: a stalled agent may begin it late.
       return mayLoseData(sim, member) ? member.post({ type: "rebuild" }) : undefined;
-    case "foreignWrite": // Its vote and its data do not count until it is rebuilt.
+    case "foreignWrite": // The member's vote and data do not count until it is rebuilt.
       if (member.mysqld.up && !member.mysqld.openForWrites && member !== leader && mayLoseData(sim, member))
         sim.foreign.push(member.mysqld.foreignWrite());
       return;
@@ -249,8 +249,8 @@ export function inject(sim: Simulation, { kind, member: index, ms }: Fault): voi
 }
 
 /**
- * An operator reads the events and rebuilds the members with foreign writes. Other quarantined members stay
- * so.
+ * Simulates an administrator who rebuilds the members with errant writes. Other quarantined members stay
+ * quarantined.
  */
 function actAsOperator(sim: Simulation): void {
   for (const member of sim.members) {
@@ -260,7 +260,7 @@ function actAsOperator(sim: Simulation): void {
   sim.clock.after(1_000, () => actAsOperator(sim));
 }
 
-/** Ends all faults of links, disks and processes. */
+/** Clears all network, disk and process faults. */
 export function healAll(sim: Simulation): void {
   sim.trace?.("everything is healed");
   if (!sim.hasOperator) actAsOperator(sim);

@@ -1,10 +1,9 @@
-/** The verb `follow` on the model of mysqld, as verbs.ts has the others. */
+/** Implements the `follow` action on the mysqld model. The other actions are in actions.ts. */
 import type { Term, Verb } from "../../agent/raft";
 import { errantOf } from "../../agent/replication/gtidSets";
 import { Receiver } from "./replication";
 import { VerbFailure, type Program, type VerbHost, type Wait } from "./verbHost";
 
-/** Transactions. */
 const LONG_HISTORY = 50;
 
 type FollowVerb = Extract<Verb, { verb: "follow" }>;
@@ -75,7 +74,7 @@ function* untilHeldBy(host: VerbHost, successor: string): Generator<Wait, void, 
   }
 }
 
-/** Who waits would be told OK. */
+/** Disabling semi-sync would return OK for waiting commits, so mysqld is killed if there are any. */
 export function disarm({ mysqld, kill }: VerbHost): void {
   if (mysqld.semisync && mysqld.waiting > 0) {
     kill();
@@ -84,7 +83,7 @@ export function disarm({ mysqld, kill }: VerbHost): void {
   mysqld.disarm();
 }
 
-/** Whether the leader has purged what a member without data needs, or has too much of it. */
+/** Models a leader whose history is purged or too long for an empty member to replay. */
 function isLong({ env, instanceOf }: VerbHost, leader: string): boolean {
   const source = env.mysqldOf(instanceOf(leader));
   return source?.up === true && source.volume.binlog.length > LONG_HISTORY;

@@ -2,16 +2,16 @@ import type { Announcement } from "../../agent/raft";
 import { containsGtid, parseGtidSet } from "../../api/mysql/gtid";
 
 /**
- * A GTID set that also remembers *which* transaction each GTID is: MySQL itself cannot notice two
- * transactions with one GTID.
+ * A GTID set that also tracks the identity of each transaction, because MySQL cannot detect two different
+ * transactions with the same GTID.
  */
 export interface Tx {
   readonly gtid: string;
   readonly source: string;
   readonly n: number;
   /**
-   * "foreign": promised to nobody. A client's transaction becomes foreign when mysqld no longer waits for
-   * acknowledgements.
+   * A "foreign" transaction has no durability guarantee. A client's transaction becomes foreign when mysqld
+   * stops waiting for acknowledgements.
    */
   kind: "client" | "barrier" | "nudge" | "marker" | "foreign";
 }
@@ -32,7 +32,7 @@ export class TxSet {
     return set;
   }
 
-  /** What it holds now; it may grow on its own. */
+  /** Returns an independent copy. */
   copy(): TxSet {
     const copy = new TxSet(new Map(this.byGtid));
     for (const [source, list] of this.intervals)
@@ -54,7 +54,7 @@ export class TxSet {
     else insert(list, tx.n);
   }
 
-  /** The very transaction, not merely its GTID. */
+  /** Compares the transaction's identity, not only its GTID. */
   holds(tx: Tx): boolean {
     return this.byGtid.get(tx.gtid) === tx;
   }
@@ -67,7 +67,7 @@ export class TxSet {
     return this.byGtid.size;
   }
 
-  /** Highest number under the source, 0 for none. */
+  /** Returns the source's highest transaction number, or 0 if it has none. */
   last(source: string): number {
     return this.intervals.get(source)?.at(-1)?.[1] ?? 0;
   }
@@ -92,7 +92,6 @@ function insert(list: [number, number][], n: number): void {
   }
 }
 
-/** Whether the event says that the transaction was discarded. */
 export const names = (event: Announcement, { gtid }: Tx): boolean =>
   (event.what === "Rewound" || event.what === "TransactionsDiscarded") &&
   containsGtid(parseGtidSet(event.gtids), parseGtidSet(gtid));

@@ -1,6 +1,6 @@
 /**
- * I1-I12 (protocol.md) by a judge that is independent of the core: it reads every disk, knows every
- * acknowledged commit, and checks every step of the simulation.
+ * Checks invariants I1-I13 (protocol.md) independently of the Raft core. The checker reads every disk,
+ * records every acknowledged commit and runs at every step of the simulation.
  */
 import { electionQuorum } from "../../api/plan/quorum";
 import { instanceOfMember } from "../../api/kinds/names";
@@ -21,7 +21,7 @@ interface Promise_ {
   readonly clusterId: string;
   readonly tx: Tx;
   readonly member: string;
-  /** Commits waited for nobody: it may be lost, and is named then. */
+  /** The commit did not wait for a replica. It may be lost, but an event must then report it. */
   readonly isLossy: boolean;
 }
 interface Grant {
@@ -44,28 +44,28 @@ export class Judge {
   readonly acknowledged: Promise_[] = [];
   readonly wins: Win[] = [];
   readonly openTerms = new Map<string, string>();
-  /** Configurations that leaders made, by their changes. */
+  /** The number of configuration changes. */
   changes = 0;
-  /** Members that went on alone. */
+  /** The number of recoveries from quorum loss. */
   recoveries = 0;
   private readonly newestOf = new Map<string, Opened>();
-  /** The cluster and term in which a member's mysqld was last opened. */
+  /** The cluster and term in which each member's mysqld last became writable. */
   private readonly openedAs = new Map<string, { readonly clusterId: string; readonly term: number }>();
   private readonly votes = new Map<string, string>();
   private readonly grants = new Map<string, Grant>();
-  /** The highest term a member showed its set for: by a granted vote, or by asking for votes. */
+  /** The highest term for which each member disclosed its GTID set, by granting or requesting a vote. */
   private readonly shown = new Map<string, number>();
   /** Source and member: how long the source's binary log was when the member was seen to be silent. */
   private readonly configOf = new Map<string, Configuration>();
   private readonly shut = new Set<string>();
   private readonly silencedAt = new Map<string, number>();
   checks = 0;
-  /** Commits of a lossy cluster that were lost, as last seen at rest. */
+  /** The number of commits that an asynchronous cluster had lost when it last settled. */
   lost = 0;
 
   constructor(private readonly truth: Truth) {}
 
-  /** The newest term anyone opened in the controller's cluster, and when. */
+  /** The newest term that became writable in the controller's cluster. */
   get newest(): Opened {
     return this.newestOf.get(this.truth.clusterId()) ?? NONE;
   }
@@ -74,7 +74,7 @@ export class Judge {
     throw new Violation(`${invariant}: ${what}`);
   }
 
-  /** I3, I4: what is about to be the content of `state.json`. */
+  /** I3, I4: checks the state that is about to be written to `state.json`. */
   stored(before: Durable, after: Durable): void {
     if (before.memberId !== after.memberId) return;
     this.promised(before, after);
@@ -95,7 +95,7 @@ export class Judge {
   private configured(before: Durable, after: Durable): void {
     if (after.former.length > before.former.length) {
       if (after.config !== undefined) this.recovered(before.clusterId, after);
-      return; // Another cluster: its configurations are others.
+      return; // The configurations of different clusters are not comparable.
     }
     const [old, config] = [before.config, after.config];
     if (config !== undefined) this.configOf.set(after.memberId, config);
@@ -108,7 +108,7 @@ export class Judge {
     if (name !== "") this.silencedAt.set(`${name}/${left}`, this.truth.mysqld(name).volume.binlog.length);
   }
 
-  /** The new cluster promises what the surviving member holds; an administrator gave up the rest. */
+  /** The new cluster guarantees only the survivor's commits. An administrator accepted losing the rest. */
   private recovered(old: string, { clusterId, memberId }: Durable): void {
     this.recoveries++;
     const [name = ""] = this.truth.inConfiguration([memberId]).map((one) => one.name);
@@ -118,7 +118,7 @@ export class Judge {
         this.acknowledged.push({ ...promise, clusterId });
   }
 
-  /** I3, I4: an answer leaves. `to` is the candidate. */
+  /** I3, I4: checks an outgoing message. For a granted vote, `to` is the candidate. */
   sent(member: string, message: Message, to: string | undefined): void {
     const disk = this.truth.durable(member);
     if ("term" in message && message.type !== "preVote" && message.term > disk.term)
@@ -151,12 +151,12 @@ export class Judge {
         candidate,
         abstain,
         lastTerm: received.last(clusterId),
-        // Foreign writes are promised to nobody, and may not be in the set that the vote was based on.
+        // Foreign writes have no guarantee, and may be missing from the set on which the vote was based.
         received: [...received.byGtid.values()].filter(({ kind }) => kind !== "foreign"),
       });
   }
 
-  /** A step of the core: who has won what. */
+  /** Checks a step of the Raft core, including election wins and configuration changes. */
   stepped(member: string, before: State, after: State): void {
     if (after.durable.term < before.durable.term) this.fail("I3", `${member}: term went back in memory`);
     if (after.durable.quarantined !== "" && this.servesReads(member))
@@ -172,7 +172,7 @@ export class Judge {
     return up && !offline;
   }
 
-  /** I12: a leader made a configuration. */
+  /** I12: checks a leader's new configuration. */
   private changed(member: string, { durable: before }: State, { durable: after }: State): void {
     const [old, config] = [before.config, after.config];
     if (old === undefined || config === undefined)
@@ -194,7 +194,7 @@ export class Judge {
         this.overlaps(promise.tx, config, `${member} makes ${config.voters}`);
   }
 
-  /** Whether it has it, or had it when its volume was lost: then it never votes again. */
+  /** A member that stored the configuration and then lost its volume counts, because it never votes again. */
   private hasStored(id: string, { term, version }: Configuration): boolean {
     const stored = this.configOf.get(id);
     return stored !== undefined && stored.term === term && stored.version >= version;
@@ -205,7 +205,7 @@ export class Judge {
    * data) > data voters`.
    */
   private overlaps(tx: Tx, { voters, witnesses }: Configuration, what: string): void {
-    if (!this.truth.intact()) return; // The abstainers' rule stands in for what was lost.
+    if (!this.truth.intact()) return; // After data loss, the abstention rule provides this guarantee.
     const data = this.truth.inConfiguration(voters.filter((id) => !witnesses.includes(id)));
     const holders = data.filter(({ name }) => this.truth.mysqld(name).received.holds(tx)).length;
     if (holders + electionQuorum(voters.length) - witnesses.length <= voters.length - witnesses.length)
@@ -243,7 +243,7 @@ export class Judge {
     if (missing !== undefined) this.fail("I11", `${who}, which holds ${missing.gtid} that the winner lacks`);
   }
 
-  /** I1, I5: offline_mode is about to go off on a primary of `term`. */
+  /** I1, I5: called just before the primary of `term` disables offline_mode. */
   opened(member: string, term: number): void {
     this.checks++;
     const mysqld = this.truth.mysqld(member);
@@ -269,11 +269,11 @@ export class Judge {
       this.newestOf.set(clusterId, { term, member, at: this.truth.now() });
   }
 
-  /** An OK leaves for a client. */
+  /** Called when a member returns OK to a client. */
   acknowledge(member: string, tx: Tx, ackers: readonly string[]): void {
     this.checks++;
     const durable = this.truth.durable(member);
-    // It may have just learned that its cluster was given up: the promise is that of the old cluster.
+    // The member may just have learned of a quorum recovery. The commit still belongs to the old cluster.
     const { term, clusterId } = this.openedAs.get(member) ?? { ...NONE, clusterId: durable.clusterId };
     const config = durable.clusterId === clusterId ? durable.config : undefined;
     const isLossy = config?.lossy === true;
@@ -298,7 +298,7 @@ export class Judge {
       this.fail("I13", `${member} says OK for ${tx.gtid}, which only ${zones[member]} has: ${ackers}`);
   }
 
-  /** A source says that nothing of the member is read any more, or again. */
+  /** Records that a source has stopped (`out`) or resumed reading the member's acknowledgements. */
   excluded(source: string, member: string, out: boolean): void {
     const key = `${source}/${instanceOfMember(member)}`;
     if (out) this.shut.add(key);
@@ -306,8 +306,8 @@ export class Judge {
   }
 
   /**
-   * I6: the source is about to count an acknowledgement: of a voter, or of one that has left and is being
-   * silenced.
+   * I6: a source may count acknowledgements only from a voter, or from a removed member that it is still
+   * excluding.
    */
   counted(source: string, voter: string, upTo: number): void {
     this.checks++;
@@ -316,20 +316,20 @@ export class Judge {
     if (this.shut.has(`${source}/${instanceOfMember(voter)}`))
       this.fail("I6", `${source} counts an acknowledgement of ${voter}, which it shut out`);
     if (left.some(({ member }) => member === voter)) return;
-    // Sent before the member was excluded: the next marker comes after all that this acknowledges.
+    // The acknowledgement was sent before the exclusion, so it covers nothing after the next marker.
     if (upTo <= (this.silencedAt.get(`${source}/${voter}`) ?? -1)) return;
     if (config !== undefined && (!config.voters.includes(voter) || config.witnesses.includes(voter)))
       this.fail("I6", `${source} counts an acknowledgement of ${voter}, who is no data voter`);
   }
 
-  /** I8: a replica writes to its relay log what came from the leader of `term`. */
+  /** I8: called before a replica writes transactions from the leader of `term` to its relay log. */
   receives(member: string, term: number): void {
     const shown = this.shown.get(this.truth.durable(member).memberId) ?? 0;
     if (term < shown)
       this.fail("I8", `${member} receives from term ${term} after it showed its set for term ${shown}`);
   }
 
-  /** I8, I9: a receiver was started towards `leader`, elected in `term`. */
+  /** I8, I9: called when a member starts replicating from the leader of `term`. */
   followed(member: string, leader: string, term: number): void {
     this.checks++;
     if (term < this.truth.durable(member).term)
@@ -340,7 +340,7 @@ export class Judge {
     const win = this.wins.find((one) => one.clusterId === clusterId && one.term === term);
     if (win?.member !== leader)
       this.fail("I8", `${member} follows ${leader} in term ${term}, won by ${win?.member}`);
-    // Its data are gone since.
+    // The leader has lost its data since the election.
     if (this.truth.durable(leader).memberId !== win.memberId || source.volume.emptied) return;
     const theirs = new Set(source.volume.binlog);
     for (const tx of mysqld.received.byGtid.values())
@@ -348,7 +348,7 @@ export class Judge {
         this.fail("I9", `${member} follows ${leader} though it holds ${tx.gtid} that ${leader} lacks`);
   }
 
-  /** I7: a client is served as by the primary. */
+  /** I7: called when a member serves a client as the primary. */
   served(member: string): void {
     this.checks++;
     const { term, clusterId } = this.openedAs.get(member) ?? { ...NONE, clusterId: "" };

@@ -8,7 +8,7 @@ const came = (schedules: number, failures: Failure[] = []) => ({
   seconds: 2.4,
 });
 
-test("each run goes on where the one before ended, and the total is of all", () => {
+test("the simulation ledger continues after the last seed and sums all runs", () => {
   const first = record(emptyLedger, begun(nextSeed(emptyLedger)), came(250));
   expect(nextSeed(first)).toBe(251);
   const both = record(first, begun(nextSeed(first)), came(500));
@@ -27,7 +27,7 @@ test("each run goes on where the one before ended, and the total is of all", () 
   });
 });
 
-test("a schedule that failed is kept with its seed", () => {
+test("the simulation ledger records the seeds of failed schedules", () => {
   const failures = [
     { seed: 9, failure: "I5: no barrier" },
     { seed: 3, failure: "I1: gone" },
@@ -37,6 +37,6 @@ test("a schedule that failed is kept with its seed", () => {
   expect(total.failures).toBe(2);
 });
 
-test("a run stopped before its first schedule leaves no trace", () => {
+test("the simulation ledger ignores a run that completed no schedule", () => {
   expect(record(emptyLedger, begun(1), came(0))).toBe(emptyLedger);
 });

@@ -1,13 +1,14 @@
 /**
- * The results of long runs, each of which begins where the last one ended. Pure; recorded.ts keeps the file.
+ * The results of long runs, each of which continues after the previous run's last seed. Pure: ledgerFile.ts
+ * reads and writes the file.
  */
 import type { Failure, Tally } from "./tally";
 
 export interface LedgerRun {
-  /** When it began. */
+  /** The start time. */
   readonly at: string;
   readonly commit: string;
-  /** The first seed; `schedules` of them follow without a gap. */
+  /** The first of `schedules` consecutive seeds. */
   readonly from: number;
   readonly schedules: number;
   readonly failures: readonly Failure[];
@@ -30,11 +31,10 @@ export const emptyLedger: Ledger = {
   runs: [],
 };
 
-/** The first seed that no recorded run has had. */
 export const nextSeed = ({ runs }: Ledger): number =>
   Math.max(1, ...runs.map(({ from, schedules }) => from + schedules));
 
-/** The ledger with one more run; a run without a schedule is not recorded. */
+/** Returns the updated ledger. A run that completed no schedule is not recorded. */
 export function record(
   ledger: Ledger,
   begun: Pick<LedgerRun, "at" | "commit" | "from">,

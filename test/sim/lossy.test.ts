@@ -1,4 +1,7 @@
-/** `topology: async` (protocol.md, Asynchronous clusters): what is lost is named, and no planned change loses any. */
+/**
+ * `topology: async` (protocol.md, Asynchronous clusters): events report every lost commit, and planned
+ * changes lose none.
+ */
 import { describe, expect, test } from "vitest";
 import { healthyCluster, newLeader } from "./healthyCluster";
 import { runSchedule, settle, shrink, transcript } from "./schedule";
@@ -6,7 +9,7 @@ import type { Simulation } from "./simulation";
 
 const SEEDS = 60;
 
-describe("under faults only named transactions are lost, and the cluster comes to rest", () => {
+describe("an asynchronous cluster recovers from faults and reports every lost transaction", () => {
   test.each([
     ["three", { voters: 3, spares: 1 }, 0],
     ["three that wait for a dead primary", { voters: 3 }, 3_000],
@@ -23,7 +26,7 @@ describe("under faults only named transactions are lost, and the cluster comes t
       const least = shrink(verdict, options);
       expect.fail(`seed ${seed}: ${verdict.failure}\n${transcript(least, options, 80)}`);
     }
-    // Something was at stake, and little of it.
+    // The faults must cause some data loss, but only a little.
     expect(lost).toBeGreaterThan(0);
     expect(lost / acknowledged).toBeLessThan(0.05);
   });
@@ -33,8 +36,8 @@ const lossy = { waitMs: 0 };
 const isOpenAs = (sim: Simulation, wanted: boolean) => (): boolean =>
   sim.whyUnsettled() === undefined && (sim.openLeader()?.durable.config?.lossy === true) === wanted;
 
-describe.each([1, 2, 3, 4, 5, 6, 7, 8])("seed %i", (seed) => {
-  test("a planned hand-over loses nothing", () => {
+describe.each([1, 2, 3, 4, 5, 6, 7, 8])("asynchronous topology, seed %i", (seed) => {
+  test("a switchover loses no commits", () => {
     const { sim, leader } = healthyCluster({ seed, lossy });
     leader.post({ type: "transfer", reason: "asked for" });
     sim.runUntil("another opens", 5_000, newLeader(sim, leader));
@@ -42,9 +45,9 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8])("seed %i", (seed) => {
     expect(sim.judge.lost).toBe(0);
   });
 
-  test("with no replica that has everything it is given up, and the same member goes on", () => {
+  test("the primary abandons a switchover and resumes if no replica has caught up", () => {
     const { sim, leader, followers } = healthyCluster({ seed, lossy });
-    // They hear the leader, and receive nothing from its mysqld.
+    // The followers receive heartbeats, but no transactions.
     for (const { name } of followers) leader.mysqld.exclude(name);
     sim.run(300);
     const { term } = leader.durable;
@@ -54,7 +57,7 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8])("seed %i", (seed) => {
     expect(sim.judge.lost).toBe(0);
   });
 
-  test("commits wait again under writers once the spec says so, and are held from then on", () => {
+  test("changing between async and raft under load takes effect without an election", () => {
     const { sim } = healthyCluster({ seed, lossy });
     const { term } = sim.judge.newest;
     sim.controller.lossy = undefined;

@@ -1,8 +1,8 @@
 /**
- * `make sim` runs many schedules, in two processes: --schedules N [--from N] [--workers N]. `--seed N`
- * replays one and prints its events. A schedule that fails is printed with its seed and the faults that it
- * needs. --ledger begins where the last recorded run ended, and records this one, also when it is stopped
- * early (a signal, --minutes N).
+ * `make sim` runs many fault schedules, by default in two processes: --schedules N [--from N] [--workers N].
+ * `--seed N` replays one schedule and prints its events. A failing schedule is printed with its seed and the
+ * faults needed to reproduce it. --ledger continues after the last recorded run and records this one, even if
+ * a signal or --minutes N stops it early.
  */
 import { runMany, type Outcome } from "./processes";
 import { recorded } from "./recorded";
@@ -34,7 +34,7 @@ async function run(from: number, count: number): Promise<Outcome> {
   const workers = numberOf("workers") ?? 2;
   console.log(`seeds ${from} to ${from + count - 1} in ${workers} processes`);
   const stop = { at: Date.now() + (numberOf("minutes") ?? Infinity) * 60_000 };
-  // A second signal ends it at once.
+  // A second signal terminates the process immediately.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => (stop.at = 0));
   const say = (line: string): void => console.log(line);
   return runMany({ from, count, workers, stop, say, progress: say });
@@ -45,7 +45,7 @@ async function runOn(count: number): Promise<Outcome> {
   return recorded((from) => run(from, count));
 }
 
-/** Prints the result; true = every schedule held. */
+/** Prints the result, and returns true if every schedule passed. */
 function report({ tally, seconds }: Outcome): boolean {
   const [first] = tally.failures;
   if (first !== undefined) show(first.seed, 60);
@@ -63,7 +63,7 @@ async function main(): Promise<boolean> {
   const count = numberOf("schedules") ?? 1_000;
   if (process.argv.includes("--ledger")) return report(await runOn(count));
   const result = await run(numberOf("from") ?? Math.floor(Date.now() / 1000) % 1_000_000_000, count);
-  // Fewer schedules than asked for are a failure, unless --minutes limits the run.
+  // Completing fewer schedules than requested is a failure, unless --minutes limits the run.
   return report(result) && (numberOf("minutes") !== undefined || result.tally.schedules === count);
 }
 

@@ -1,4 +1,4 @@
-/** A pod: volume, mysqld, agent process, and the supervisor that is the parent of both. */
+/** A simulated pod: its volume, mysqld, agent and supervisor. */
 import { instanceOfMember } from "../../api/kinds/names";
 import { freshDurable } from "../../agent/raft";
 import type { Durable, Event, Message, State, Step, Announcement, Tuning, VerbName } from "../../agent/raft";
@@ -12,18 +12,17 @@ import { DataLost, type Bug } from "./verbHost";
 
 export type Intent = Extract<Event, { type: "intent" }>;
 
-/** What a pod needs of the simulation. */
 export interface MemberHost extends Environment {
   readonly core: Core;
   readonly bugs: ReadonlySet<Bug>;
-  /** What a process begins with, before it has received an intent. */
+  /** The timing that an agent uses until it receives an intent. */
   readonly tuning: Tuning;
   readonly judge: Judge;
   readonly controller: { readonly intent: Intent };
   readonly trace: ((line: string) => void) | undefined;
-  /** The events that people see. */
+  /** The user-visible events. */
   readonly events: { readonly member: string; readonly at: number; readonly event: Announcement }[];
-  /** Transactions that are promised to nobody. */
+  /** Transactions without a durability guarantee. */
   readonly foreign: Tx[];
   readonly began: ((member: Member, verb: VerbName) => void) | undefined;
   send(from: string, to: string, message: Message): void;
@@ -32,7 +31,7 @@ export interface MemberHost extends Environment {
   assertLeases(): void;
 }
 
-/** The supervisor's kill after the lease ran out; the agent's own fence should be first. */
+/** The supervisor kills mysqld this long after the lease expires. The agent should fence it first. */
 const WATCHDOG_GRACE_MS = 30;
 
 export class Member {
@@ -40,33 +39,32 @@ export class Member {
   readonly mysqld: Mysqld;
   agent: AgentProcess | undefined;
   stalledUntil = 0;
-  /** The supervisor, whose watchdog kills mysqld, stands still with the rest of the machine. */
+  /** Until this time, the supervisor and its watchdog are frozen with the rest of the machine. */
   frozenUntil = 0;
   slowDiskUntil = 0;
   /** The range of the time that one write takes while the disk is slow. */
   slowWriteMs: readonly [number, number] = [50, 600];
   failingUntil = 0;
   hangingUntil = 0;
-  /** Verbs that fail here whatever the schedule says. */
+  /** Actions that always fail on this member, regardless of the schedule. */
   readonly failing = new Set<VerbName>();
   gateOpen = false;
   podUp = false;
-  /** The controller has no pod for it. */
+  /** The member's pod has been deleted or not yet created. */
   parked = false;
-  /** The scenario keeps the pod although the spec does not want the member. */
+  /** Lets a scenario keep the pod after the member is removed from the spec. */
   deleteNever = false;
-  /** Nothing can be written to the volume until then. */
+  /** The volume is full until this time. */
   fullUntil = 0;
   /** The intent that the agent keeps on disk. */
   held: Intent | undefined;
-  /** Set while an ending pod has not ended. */
   ending = false;
   leaseUntil = -Infinity;
   private armed = false;
   private armedAt = 0;
   private nonce = 1;
   private applying = false;
-  /** Its mysqld answers OK without acknowledgements. */
+  /** mysqld returns OK without waiting for acknowledgements. */
   private isDeaf = false;
   private readonly clockRate: number;
   private readonly applyMs: number;
@@ -74,7 +72,7 @@ export class Member {
   constructor(
     readonly name: string,
     private readonly sim: MemberHost,
-    /** A witness: no mysqld. */
+    /** True for a witness, which runs no mysqld. */
     readonly dataless = false,
   ) {
     const { random } = sim;
@@ -168,9 +166,9 @@ export class Member {
   }
 
   /**
-   * mysqld switches semi-sync off by itself, on an internal error, and tells all who wait OK (mysql.md,
-   * Waiting commits). Its agent looks every 50 ms and kills it. What was committed meanwhile is promised to
-   * nobody (docs/failover.md).
+   * Simulates an internal error on which mysqld disables semi-sync and returns OK to all waiting clients
+   * (mysql.md, Waiting commits). The agent polls every 50 ms and kills it. Commits in between have no
+   * durability guarantee (docs/failover.md).
    */
   loseSemiSync(): void {
     const { mysqld, sim } = this;
@@ -209,7 +207,9 @@ export class Member {
     this.armed = false;
   }
 
-  /** SIGTERM to the pod: the agent hands over, ends; kubelet kills what is left. */
+  /**
+   * Simulates SIGTERM to the pod: the agent switches over and exits, and the kubelet kills whatever remains.
+   */
   shutdown(restartMs: number): void {
     if (this.agent === undefined || this.ending) return this.killPod(restartMs);
     this.ending = true;
@@ -221,7 +221,9 @@ export class Member {
 
   private restartMs = 500;
 
-  /** mysqld takes its time to stop, its receiver runs for a part of it; the agent answers to the end. */
+  /**
+   * mysqld takes a while to stop, and keeps receiving for part of that time. The agent responds throughout.
+   */
   private onExit(clean: boolean): void {
     const { mysqld, agent } = this;
     const { clock, random } = this.sim;
@@ -234,7 +236,7 @@ export class Member {
     });
   }
 
-  /** The volume is lost: whoever comes back under this name is another member. */
+  /** Replaces the volume, so that the pod comes back with a new member ID. */
   wipe(): void {
     this.durable = freshDurable(`${this.name}.n${++this.nonce}`);
     this.held = undefined;
@@ -243,7 +245,7 @@ export class Member {
     this.mysqld.rebuild();
   }
 
-  /** Its data directory alone is gone: the agent's record is still there. */
+  /** Deletes only the data directory, and keeps the agent's state. */
   emptyData(): void {
     this.mysqld.volume = new Volume(this.sim.random.uuid());
     this.mysqld.volume.emptied = true;
@@ -281,7 +283,7 @@ export class Member {
 
   // ------------------------------------------------------------ applier
 
-  /** Something came for the applier, or it was started. */
+  /** Called when the applier starts or has new transactions. */
   wake(): void {
     if (this.applying) return;
     this.applying = true;
@@ -294,7 +296,7 @@ export class Member {
     });
   }
 
-  // ------------------------------------------------------------ rim
+  // ------------------------------------------------------------ agent inputs and outputs
 
   receive(message: Message): void {
     this.agent?.post({ type: "message", message });
@@ -329,7 +331,7 @@ export class Member {
       dataless: this.dataless,
       diskFull: () => {
         if (this.fullUntil <= clock.now) return false;
-        this.killAgent(300); // It cannot keep what it promises: it ends, and is started again.
+        this.killAgent(300); // An agent that cannot persist its state exits and is restarted.
         return true;
       },
       verbs: {
@@ -365,7 +367,7 @@ export class Member {
     };
   }
 
-  /** As agent/mysqld/boot.ts, by agent/store/record.ts. */
+  /** Mirrors the check in agent/mysqld/boot.ts, which uses agent/store/record.ts. */
   private assertData(): void {
     const { config, cloning } = this.durable;
     if (this.mysqld.volume.emptied && config !== undefined && !cloning) throw new DataLost("no data");
@@ -375,7 +377,7 @@ export class Member {
     const { clock, began, random } = this.sim;
     began?.(this, verb);
     if (this.failing.has(verb)) return { failsAfterMs: 0 };
-    if (verb === "fence") return {}; // It has a limit of its own, and kills.
+    if (verb === "fence") return {}; // Fencing has its own timeout, after which it kills mysqld.
     if (clock.now < this.hangingUntil && random.odds(0.7))
       return { hangs: { at: random.int(2), ms: random.between(50, 3_000) } };
     const fails = clock.now < this.failingUntil && random.odds(0.2);
@@ -389,7 +391,7 @@ export class Member {
     this.durable = kept;
   }
 
-  /** Mutants: a store that forgets. The promise is still noted as kept, as a broken disk would. */
+  /** For mutants: reports the write as successful, as a broken disk would, but loses it on restart. */
   private spoil(durable: Durable, vote: boolean, term: boolean): Durable {
     if (vote) this.onRestart = () => (this.durable = { ...this.durable, vote: undefined });
     if (term)

@@ -1,4 +1,4 @@
-/** Membership, witness and recovery as scenarios under load: what is promised, and how long writes pause. */
+/** Membership, witness and recovery scenarios under load, which check the guarantees and the write pauses. */
 import { expect, test } from "vitest";
 import { healthyCluster, leaderOf, newLeader } from "./healthyCluster";
 import { settle } from "./schedule";
@@ -7,7 +7,7 @@ import type { Simulation } from "./simulation";
 const names = (sim: Simulation): string[] =>
   (sim.newestConfig()?.voters ?? []).map((id) => id.slice(0, id.indexOf("."))).sort();
 
-/** Longest time without an acknowledged commit while `run` goes on, in simulated ms. */
+/** Returns the longest simulated time without an acknowledged commit before `until` holds. */
 function longestPause(sim: Simulation, limitMs: number, until: () => boolean): number {
   let [last, ok, longest] = [sim.clock.now, sim.clients.ok, 0];
   const reached = sim.reaches(limitMs, () => {
@@ -20,7 +20,7 @@ function longestPause(sim: Simulation, limitMs: number, until: () => boolean): n
   return longest;
 }
 
-test("three become five and three again, under load, without a failover", () => {
+test("scales from three to five voters and back under load without a failover", () => {
   const { sim, leader } = healthyCluster({ shape: { voters: 3, spares: 2 } });
   for (const name of ["m-3", "m-4"]) sim.controller.add("voter", name);
   const five = longestPause(sim, 15_000, () => names(sim).length === 5 && sim.whyUnsettled() === undefined);
@@ -31,7 +31,7 @@ test("three become five and three again, under load, without a failover", () => 
   settle(sim);
 });
 
-test("the leader itself is scaled in: it hands over, and goes", () => {
+test("switches over before removing the leader during scale-in", () => {
   const { sim, leader } = healthyCluster();
   sim.controller.drop(leader.name);
   const pause = longestPause(sim, 15_000, () => names(sim).length === 2 && sim.whyUnsettled() === undefined);
@@ -40,7 +40,7 @@ test("the leader itself is scaled in: it hands over, and goes", () => {
   settle(sim);
 });
 
-test("an emptied volume is replaced by itself", () => {
+test("automatically replaces a voter whose volume was wiped", () => {
   const { sim, f1 } = healthyCluster();
   const before = f1.memberId;
   f1.killPod(100);
@@ -51,7 +51,7 @@ test("an emptied volume is replaced by itself", () => {
   settle(sim);
 });
 
-test("two and a witness: one lost, writes go on after two election timeouts; back again, k is 1", () => {
+test("two instances and a witness resume writes two election timeouts after losing the replica, and restore semi-sync when it returns", () => {
   const { sim, leader, followers } = healthyCluster({ shape: { voters: 2, witness: true } });
   const other = followers.find(({ dataless }) => !dataless);
   other?.killPod(9_000);
@@ -63,7 +63,7 @@ test("two and a witness: one lost, writes go on after two election timeouts; bac
   settle(sim);
 });
 
-test("two and a witness: the leader is lost, the other goes on with the witness", () => {
+test("two instances and a witness fail over when the leader is lost", () => {
   const { sim, leader } = healthyCluster({ shape: { voters: 2, witness: true } });
   leader.killPod(12_000);
   sim.runUntil("the other opens alone", 9_000, newLeader(sim, leader));
@@ -71,7 +71,7 @@ test("two and a witness: the leader is lost, the other goes on with the witness"
   settle(sim);
 });
 
-test("two without a witness: the loss of either stops writes, and nobody is removed", () => {
+test("two instances without a witness stop accepting writes when one is lost, and remove no voter", () => {
   const { sim, followers } = healthyCluster({ members: 2 });
   followers[0]?.killPod(12_000);
   sim.run(3_000);
@@ -82,7 +82,7 @@ test("two without a witness: the loss of either stops writes, and nobody is remo
   settle(sim);
 });
 
-test("a learner replicates and never acknowledges; one voter becomes three by learners", () => {
+test("learners replicate without acknowledging, and can be promoted to grow one voter to three", () => {
   const { sim, leader } = healthyCluster({ shape: { voters: 1, learners: 2 } });
   expect(sim.newestConfig()?.voters).toEqual([leader.memberId]);
   sim.runUntil("they follow", 5_000, () => sim.whyUnsettled() === undefined);
