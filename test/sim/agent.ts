@@ -165,7 +165,7 @@ export class AgentProcess {
         host.send(action.to, action.message);
         return false;
       case "verb":
-        if (host.dataless) throw new Error(`a witness is asked for ${action.verb.verb}`);
+        if (host.dataless) throw new Error(`a witness received the mysqld action ${action.verb.verb}`);
         this.port.start(action.term, action.verb);
         return false;
       case "lease":

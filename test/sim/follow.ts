@@ -70,7 +70,8 @@ function* untilHeldBy(host: VerbHost, successor: string): Generator<Wait, void, 
     const answers = source?.up === true && env.network.up(name, mysqld.name);
     const executed = new Set(answers ? source.volume.binlog.slice(0, source.volume.committed) : []);
     if ([...mysqld.received.byGtid.values()].every((tx) => executed.has(tx))) return;
-    if (now() > limit) throw new VerbFailure("the successor lacks what is here");
+    if (now() > limit)
+      throw new VerbFailure("the switchover target is missing transactions that this member has");
   }
 }
 
@@ -78,7 +79,7 @@ function* untilHeldBy(host: VerbHost, successor: string): Generator<Wait, void, 
 export function disarm({ mysqld, kill }: VerbHost): void {
   if (mysqld.semisync && mysqld.waiting > 0) {
     kill();
-    throw new VerbFailure("a commit waited");
+    throw new VerbFailure("a commit was waiting for acknowledgement");
   }
   mysqld.disarm();
 }

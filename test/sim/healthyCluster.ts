@@ -14,7 +14,7 @@ export function healthyCluster(options: Partial<SimulationOptions> = {}) {
 
 export function leaderOf(sim: Simulation): Member {
   const leader = sim.openLeader();
-  if (leader === undefined) throw new Error(`no open leader: ${sim.describe()}`);
+  if (leader === undefined) throw new Error(`no writable leader: ${sim.describe()}`);
   return leader;
 }
 

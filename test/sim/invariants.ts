@@ -55,9 +55,9 @@ export class Judge {
   private readonly grants = new Map<string, Grant>();
   /** The highest term for which each member disclosed its GTID set, by granting or requesting a vote. */
   private readonly shown = new Map<string, number>();
-  /** Source and member: how long the source's binary log was when the member was seen to be silent. */
   private readonly configOf = new Map<string, Configuration>();
   private readonly shut = new Set<string>();
+  /** By source and removed member: the length of the source's binary log when the member was excluded. */
   private readonly silencedAt = new Map<string, number>();
   checks = 0;
   /** The number of commits that an asynchronous cluster had lost when it last settled. */
@@ -100,7 +100,7 @@ export class Judge {
     const [old, config] = [before.config, after.config];
     if (config !== undefined) this.configOf.set(after.memberId, config);
     if (old !== undefined && (config === undefined || isOlder(config, old)))
-      this.fail("I12", `${after.memberId}: the configuration went back`);
+      this.fail("I12", `${after.memberId} reverted to an older configuration`);
   }
 
   private silenced({ memberId }: Durable, left: string): void {
@@ -122,13 +122,16 @@ export class Judge {
   sent(member: string, message: Message, to: string | undefined): void {
     const disk = this.truth.durable(member);
     if ("term" in message && message.type !== "preVote" && message.term > disk.term)
-      this.fail("I3", `${member} sends ${message.type} of term ${message.term}, its disk has ${disk.term}`);
+      this.fail(
+        "I3",
+        `${member} sends ${message.type} of term ${message.term}, but its disk has ${disk.term}`,
+      );
     if (message.type === "vote") this.shown.set(disk.memberId, message.term);
     const term = grantedIn(message);
     if (term === undefined || to === undefined) return;
     this.shown.set(disk.memberId, term);
     if (disk.vote !== to || disk.term !== term)
-      this.fail("I4", `${member} grants ${to} term ${term}, its disk has vote ${disk.vote}`);
+      this.fail("I4", `${member} grants ${to} its vote in term ${term}, but its disk has vote ${disk.vote}`);
     this.countVote(disk, term, to);
     this.noteGrant(member, term, to);
   }
@@ -187,11 +190,11 @@ export class Judge {
     if (old.term !== after.term || has.length < electionQuorum(old.voters.length))
       this.fail(
         "I12",
-        `${member} changes ${old.term}.${old.version}, which ${has.length} of ${old.voters.length} have`,
+        `${member} replaces configuration ${old.term}.${old.version}, stored by ${has.length} of ${old.voters.length} voters`,
       );
     for (const promise of this.acknowledged)
       if (promise.clusterId === after.clusterId && !promise.isLossy)
-        this.overlaps(promise.tx, config, `${member} makes ${config.voters}`);
+        this.overlaps(promise.tx, config, `${member} changes the voters to ${config.voters}`);
   }
 
   /** A member that stored the configuration and then lost its volume counts, because it never votes again. */
@@ -219,8 +222,7 @@ export class Judge {
     this.checks++;
     const { term, memberId, clusterId } = state.durable;
     const other = this.wins.find((win) => win.clusterId === clusterId && win.term === term);
-    if (other?.member === member)
-      this.fail("I3", `${member} leads term ${term} again, which it had given up`);
+    if (other?.member === member) this.fail("I3", `${member} leads term ${term} again after stepping down`);
     if (other !== undefined) this.fail("I4", `${other.member} and ${member} both won term ${term}`);
     this.countVote(state.durable, term, memberId);
     const { received } = this.truth.mysqld(member);
@@ -314,19 +316,22 @@ export class Judge {
     if (!this.truth.mysqld(source).semisync) return;
     const { config, left } = this.truth.durable(source);
     if (this.shut.has(`${source}/${instanceOfMember(voter)}`))
-      this.fail("I6", `${source} counts an acknowledgement of ${voter}, which it shut out`);
+      this.fail("I6", `${source} counts an acknowledgement from ${voter}, which it had excluded`);
     if (left.some(({ member }) => member === voter)) return;
     // The acknowledgement was sent before the exclusion, so it covers nothing after the next marker.
     if (upTo <= (this.silencedAt.get(`${source}/${voter}`) ?? -1)) return;
     if (config !== undefined && (!config.voters.includes(voter) || config.witnesses.includes(voter)))
-      this.fail("I6", `${source} counts an acknowledgement of ${voter}, who is no data voter`);
+      this.fail("I6", `${source} counts an acknowledgement from ${voter}, which is not a data voter`);
   }
 
   /** I8: called before a replica writes transactions from the leader of `term` to its relay log. */
   receives(member: string, term: number): void {
     const shown = this.shown.get(this.truth.durable(member).memberId) ?? 0;
     if (term < shown)
-      this.fail("I8", `${member} receives from term ${term} after it showed its set for term ${shown}`);
+      this.fail(
+        "I8",
+        `${member} receives from term ${term} after it disclosed its GTID set for term ${shown}`,
+      );
   }
 
   /** I8, I9: called when a member starts replicating from the leader of `term`. */
@@ -355,7 +360,7 @@ export class Judge {
     if (this.truth.clocksJumped()) return;
     const late = this.truth.now() - this.truth.leaseUntil(member);
     if (late > this.truth.fenceMs)
-      this.fail("I7", `${member} serves ${late.toFixed(0)} ms after its lease (term ${term})`);
+      this.fail("I7", `${member} serves ${late.toFixed(0)} ms after its lease expired (term ${term})`);
     const newest = this.newestOf.get(clusterId) ?? NONE;
     if (term < newest.term)
       this.fail("I7", `${member} serves in term ${term} though ${newest.member} opened ${newest.term}`);
@@ -369,17 +374,20 @@ export class Judge {
     );
     this.lost = gone.length;
     for (const { tx, member, isLossy } of gone) {
-      if (!isLossy) this.fail("I1", `at rest ${tx.gtid}, acknowledged on ${member}, is gone`);
+      if (!isLossy) this.fail("I1", `${tx.gtid}, acknowledged on ${member}, is missing after settling`);
       if (!this.truth.isNamed(tx))
-        this.fail("I1", `at rest ${tx.gtid}, acknowledged on ${member}, is gone, and no event names it`);
+        this.fail("I1", `${tx.gtid}, acknowledged on ${member}, was lost, but no event reports it`);
     }
     for (const member of members) {
       const { received } = this.truth.mysqld(member);
       const extra = [...received.byGtid.values()].find((tx) => !reference.holds(tx));
       if (extra !== undefined)
-        this.fail("I10", `at rest ${member} holds ${extra.gtid} that ${leader} lacks or knows otherwise`);
+        this.fail(
+          "I10",
+          `after settling, ${member} holds ${extra.gtid}, which is missing or different on ${leader}`,
+        );
       if (received.size !== reference.size)
-        this.fail("I10", `at rest ${member} lacks ${reference.size - received.size} transactions`);
+        this.fail("I10", `after settling, ${member} has ${received.size} of ${reference.size} transactions`);
     }
   }
 }

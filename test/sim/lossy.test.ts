@@ -11,10 +11,10 @@ const SEEDS = 60;
 
 describe("an asynchronous cluster recovers from faults and reports every lost transaction", () => {
   test.each([
-    ["three", { voters: 3, spares: 1 }, 0],
-    ["three that wait for a dead primary", { voters: 3 }, 3_000],
-    ["five", { voters: 5 }, 0],
-    ["two and a witness", { voters: 2, witness: true }, 0],
+    ["three instances", { voters: 3, spares: 1 }, 0],
+    ["three instances with a failover wait", { voters: 3 }, 3_000],
+    ["five instances", { voters: 5 }, 0],
+    ["two instances and a witness", { voters: 2, witness: true }, 0],
   ] as const)("%s", (_, shape, waitMs) => {
     const options = { shape, lossy: { waitMs } };
     let [lost, acknowledged] = [0, 0];
@@ -52,7 +52,11 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8])("asynchronous topology, seed %i", (seed)
     sim.run(300);
     const { term } = leader.durable;
     leader.post({ type: "transfer", reason: "asked for" });
-    sim.runUntil("it opens again", 5_000, () => sim.openLeader() === leader && leader.durable.term > term);
+    sim.runUntil(
+      "the leader accepts writes again",
+      5_000,
+      () => sim.openLeader() === leader && leader.durable.term > term,
+    );
     settle(sim);
     expect(sim.judge.lost).toBe(0);
   });
@@ -61,11 +65,11 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8])("asynchronous topology, seed %i", (seed)
     const { sim } = healthyCluster({ seed, lossy });
     const { term } = sim.judge.newest;
     sim.controller.lossy = undefined;
-    sim.runUntil("they wait", 5_000, isOpenAs(sim, false));
+    sim.runUntil("semi-sync is enabled", 5_000, isOpenAs(sim, false));
     sim.run(500);
     expect(sim.judge.acknowledged.at(-1)?.isLossy).toBe(false);
     sim.controller.lossy = lossy;
-    sim.runUntil("they do not", 5_000, isOpenAs(sim, true));
+    sim.runUntil("semi-sync is disabled", 5_000, isOpenAs(sim, true));
     sim.run(500);
     expect(sim.judge.acknowledged.at(-1)?.isLossy).toBe(true);
     expect(sim.judge.newest.term).toBe(term);

@@ -21,12 +21,14 @@ function show(seed: number, lines: number): boolean {
   if (least.failure === undefined) {
     const { acknowledged, terms, restMs } = verdict;
     console.log(
-      `seed ${seed}: holds; ${acknowledged} acknowledged, ${terms} terms, at rest after ${restMs} ms`,
+      `seed ${seed}: passed; ${acknowledged} commits acknowledged, ${terms} terms, settled after ${restMs} ms`,
     );
     return true;
   }
   console.log(`seed ${seed}: ${least.failure}`);
-  console.log(`left of ${verdict.faults.length} faults: ${JSON.stringify(least.faults)}`);
+  console.log(
+    `faults after shrinking (originally ${verdict.faults.length}): ${JSON.stringify(least.faults)}`,
+  );
   return false;
 }
 
@@ -41,7 +43,8 @@ async function run(from: number, count: number): Promise<Outcome> {
 }
 
 async function runOn(count: number): Promise<Outcome> {
-  if (numberOf("from") !== undefined) throw new Error("--ledger says itself from which seed on: no --from");
+  if (numberOf("from") !== undefined)
+    throw new Error("--from cannot be combined with --ledger, which chooses the first seed");
   return recorded((from) => run(from, count));
 }
 

@@ -231,7 +231,7 @@ export class Member {
     clock.after(clean ? random.between(0, 200) : 0, () => {
       if (this.agent !== agent) return;
       if (clean && mysqld.up && mysqld.waiting === 0 && mysqld.superReadOnly) mysqld.terminate();
-      this.stopMysqld("the pod ends");
+      this.stopMysqld("the pod terminates");
       clock.after(random.between(0, 1_500), () => this.agent === agent && this.killPod(this.restartMs));
     });
   }

@@ -66,7 +66,7 @@ test("two instances and a witness resume writes two election timeouts after losi
 test("two instances and a witness fail over when the leader is lost", () => {
   const { sim, leader } = healthyCluster({ shape: { voters: 2, witness: true } });
   leader.killPod(12_000);
-  sim.runUntil("the other opens alone", 9_000, newLeader(sim, leader));
+  sim.runUntil("the remaining instance accepts writes", 9_000, newLeader(sim, leader));
   expect(names(sim)).not.toContain(leader.name);
   settle(sim);
 });
@@ -85,7 +85,7 @@ test("two instances without a witness stop accepting writes when one is lost, an
 test("learners replicate without acknowledging, and can be promoted to grow one voter to three", () => {
   const { sim, leader } = healthyCluster({ shape: { voters: 1, learners: 2 } });
   expect(sim.newestConfig()?.voters).toEqual([leader.memberId]);
-  sim.runUntil("they follow", 5_000, () => sim.whyUnsettled() === undefined);
+  sim.runUntil("the learners replicate", 5_000, () => sim.whyUnsettled() === undefined);
   for (const name of ["m-0", "m-1", "m-2"]) sim.controller.add("voter", name);
   longestPause(sim, 15_000, () => names(sim).length === 3 && sim.whyUnsettled() === undefined);
   expect(leader.mysqld).toMatchObject({ semisync: true, k: 1 });
