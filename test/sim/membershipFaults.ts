@@ -1,7 +1,4 @@
-/**
- * Faults of membership: what the controller wants changes, volumes are replaced, a majority is lost and given
- * up.
- */
+/** Membership faults: changes to the desired members, replaced volumes, and quorum loss with recovery. */
 import { recoveryRefusal } from "../../agent/raft";
 import { electionQuorum } from "../../api/plan/quorum";
 import { WITNESS } from "./controller";
@@ -18,7 +15,7 @@ export type MembershipFault =
   | "replace"
   | "loseMajority";
 
-/** A person looks for a while before giving up what the others hold. */
+/** The time that an administrator takes to decide on quorum recovery. */
 const GIVE_UP_MS = 2_500;
 
 export function changeMembership(sim: Simulation, kind: MembershipFault, member: Member, ms: number): void {
@@ -40,7 +37,7 @@ export function changeMembership(sim: Simulation, kind: MembershipFault, member:
       return controller.wants(spare ?? "") === undefined
         ? controller.add("learner", spare)
         : controller.drop(spare);
-    case "replace": // kubectl delete pvc,pod: another volume under the name, at once.
+    case "replace": // Like `kubectl delete pvc,pod`, which immediately replaces the volume.
       return mayLoseData(sim, member) ? (member.killPod(50), member.wipe()) : undefined;
     case "loseMajority":
       return loseMajority(sim, member, ms);
@@ -48,8 +45,8 @@ export function changeMembership(sim: Simulation, kind: MembershipFault, member:
 }
 
 /**
- * A majority is lost until an administrator lets one of the others continue alone; then the lost ones come
- * back.
+ * Stops a majority until an administrator has recovered the cluster from one survivor. The lost members then
+ * return.
  */
 function loseMajority(sim: Simulation, survivor: Member, ms: number): void {
   const config = sim.newestConfig();
@@ -67,7 +64,7 @@ function loseMajority(sim: Simulation, survivor: Member, ms: number): void {
     const now = survivor.agent?.localNow ?? 0;
     if (survivor.durable.clusterId !== clusterId || survivor.memberId !== memberId) return;
     const majority = others.filter(({ podUp }) => podUp).length + 1 >= electionQuorum(config.voters.length);
-    if (majority) return; // They are back: no recovery is needed.
+    if (majority) return; // The quorum is back, so no recovery is needed.
     if (state !== undefined)
       survivor.post(
         recoveryRefusal(state, now) === undefined

@@ -1,10 +1,10 @@
-/** Mutants, as in mutants.ts, of a hand-over for which members turn to the successor in advance. */
+/** Mutants (see mutants.ts) of a switchover in which replicas repoint to the target in advance. */
 import type { Event, State } from "../../agent/raft";
 import { subtractText } from "../../agent/raft/logComparison";
 import { after, before } from "./mutants.membership";
 import * as scenarios from "./scenarios.handOver";
 
-/** The leader takes everybody for turned, and the successor the vote without its condition. */
+/** The leader assumes that all replicas have repointed, and the target ignores the condition on its vote. */
 function trustsTheVote(state: State, event: Event): readonly [State, Event] {
   if (event.type !== "message") return [state, event];
   const { message } = event;

@@ -1,5 +1,5 @@
 /**
- * `make test-mutants`: by which seed or scenario the simulation notices each known bug; the last line counts.
+ * `make test-mutants` prints the seed or scenario that detects each deliberate bug, followed by the total.
  */
 import { mutants, noticed } from "./mutants";
 

@@ -1,17 +1,17 @@
-/** Known bugs of membership, witness and recovery (mutants.ts runs them). */
+/** Deliberate bugs in membership changes, the witness and quorum recovery. mutants.ts runs them. */
 import * as raft from "../../agent/raft";
 import type { Event, HeartbeatReply, State } from "../../agent/raft";
 import { acknowledgements } from "../../api/plan/quorum";
 import { formatGtidSet, parseGtidSet, unionGtid } from "../../api/mysql/gtid";
 import type { Core } from "./agent";
 
-/** The real core, its state or event changed before each step. */
+/** Wraps the real core, and changes its state or event before each step. */
 export const before = (change: (state: State, event: Event) => readonly [State, Event]): Core => ({
   ...raft,
   step: (state, event, input) => raft.step(...change(state, event), input),
 });
 
-/** The real core, its new state changed after each step; what it persists goes along. */
+/** Wraps the real core, and changes its new state after each step, including the state that it persists. */
 export const after = (change: (old: State, next: State, event: Event) => State): Core => ({
   ...raft,
   step: (old, event, input) => {
@@ -33,20 +33,20 @@ const withReply = (event: Event, change: Partial<HeartbeatReply>): Event =>
     ? { ...event, message: { ...event.message, ...change } }
     : event;
 
-/** The lease goes by the leader's own settings: the others may not have heard of them. */
+/** Bases the lease on the leader's own timing, which the followers may not have received yet. */
 export const leaseByItsOwnSettings = before((state, event) => [
   state,
   withReply(event, { patienceMs: state.tuning.electionMinMs }),
 ]);
 
-/** Takes every answer for one from a member that has the leader's configuration on disk. */
+/** Assumes that every responding member has persisted the leader's configuration. */
 export const changesUnsettled = before((state, event) => {
   const { config } = state.durable;
   if (config === undefined || state.role.role !== "leader") return [state, event];
   return [state, withReply(event, { configTerm: config.term, configVersion: config.version })];
 });
 
-/** Takes every follower for one that has the marker. */
+/** Assumes that every follower has received the marker. */
 export const addsWithoutHolders = before((state, event) => {
   const marker = state.role.role === "leader" ? state.role.change?.marker : undefined;
   const reply = replyOf(event);
@@ -55,7 +55,7 @@ export const addsWithoutHolders = before((state, event) => {
   return [state, withReply(event, { received })];
 });
 
-/** The configuration says fewer acknowledgements as soon as the voter is out of it. */
+/** Lowers the required number of acknowledgements as soon as a voter is removed. */
 export const lowersFirst = after((old, next) => {
   const { config } = next.durable;
   if (config === undefined || next.role.role !== "leader" || config === old.durable.config) return next;
@@ -65,12 +65,12 @@ export const lowersFirst = after((old, next) => {
   return { ...next, role, durable: { ...next.durable, config: { ...config, k } } };
 });
 
-/** Forgets removed members at once. */
+/** Forgets removed members immediately. */
 export const forgetsWhoLeft = after((_old, next) =>
   next.durable.left.length === 0 ? next : { ...next, durable: { ...next.durable, left: [] } },
 );
 
-/** Two at once, when two are there. */
+/** Adds two voters in one change if two are available. */
 export const addsTwoAtOnce = after((old, next) => {
   const [was, config] = [old.durable.config, next.durable.config];
   const grown = was !== undefined && config !== undefined && config.voters.length === was.voters.length + 1;
@@ -83,7 +83,7 @@ export const addsTwoAtOnce = after((old, next) => {
   };
 });
 
-/** A witness has nothing to compare, and compares nothing. */
+/** The witness grants votes without comparing configurations. */
 export const witnessGrantsAll = before((state, event) => {
   if (!state.dataless || event.type !== "message") return [state, event];
   const { message } = event;
@@ -99,7 +99,7 @@ export const witnessGrantsAll = before((state, event) => {
   ];
 });
 
-/** The member that continues alone keeps the old cluster id. */
+/** The survivor of a quorum recovery keeps the old cluster ID. */
 export const recoversUnderTheOldId = after((old, next, event) => {
   if (event.type !== "recover" || next.durable === old.durable) return next;
   return {

@@ -1,14 +1,12 @@
-/**
- * The simulation notices each known bug, on a schedule or in a scenario that the real core passes.
- */
+/** The simulation must detect each deliberate bug with a schedule or scenario that the real core passes. */
 import { describe, expect, test } from "vitest";
 import { mutants, noticed, runScenario, SEEDS_PER_SCENARIO } from "./mutants";
 
-test.each(mutants)("$name is noticed ($breaks)", { timeout: 60_000 }, (mutant) => {
+test.each(mutants)("the simulation detects the mutant $name ($breaks)", { timeout: 60_000 }, (mutant) => {
   expect(noticed(mutant), "not noticed").toBeDefined();
 });
 
-describe("the real one passes the mutants' scenarios", () => {
+describe("the real Raft core passes the mutants' scenarios", () => {
   const told = mutants.flatMap(({ scenario }) =>
     scenario === undefined ? [] : [{ name: scenario.name, scenario }],
   );

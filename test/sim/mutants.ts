@@ -1,7 +1,8 @@
 /**
- * Known bugs. Each breaks one promise of the core, the runner or the port, and the simulation must notice it,
- * or it would prove nothing about the real code (`make test-mutants`): within a limited number of random
- * schedules or, for rare cases, in a scenario of its own (scenarios.ts).
+ * Deliberate bugs, each of which breaks one guarantee of the Raft core, the runner or the mysqld port. The
+ * simulation must detect them all, or it would prove nothing about the real code (`make test-mutants`). Each
+ * must fail within a limited number of random schedules or, if it is rare, in a dedicated scenario
+ * (scenarios.ts).
  */
 import type { Event, PreVote, State, Vote } from "../../agent/raft";
 import { countGtid, parseGtidSet, unionGtid, formatGtidSet } from "../../api/mysql/gtid";
@@ -15,16 +16,18 @@ import { runSchedule } from "./schedule";
 import type { Bug } from "./verbHost";
 import { errorText } from "../../testkit/errors";
 
-/** Random schedules within which a mutant without a scenario must be noticed. */
+/** A mutant without a scenario must be detected within this many random schedules. */
 const SCHEDULES = 250;
-/** Seeds that each scenario runs with. */
 export const SEEDS_PER_SCENARIO = 20;
 
 export interface Mutant {
   readonly name: string;
-  /** What is likely to notice it; for people. */
+  /** Describes the check that is expected to detect the mutant. */
   readonly breaks: string;
-  /** Leads to it, where random schedules hardly do; the failure must begin with `breaks`' first word. */
+  /**
+   * Triggers a bug that random schedules rarely reach. The failure must start with the first word of
+   * `breaks`.
+   */
   readonly scenario?: Scenario;
   readonly options: Pick<SimulationOptions, "core" | "bugs" | "retune">;
 }
@@ -46,7 +49,9 @@ function byCount(state: State, event: Event): readonly [State, Event] {
   return [{ ...state, ballot: { ...state.ballot, request: flattered(state.ballot.request, event) } }, event];
 }
 
-/** The request as if it held all that the voter holds, when it holds as many. */
+/**
+ * If the candidate has at least as many transactions as the voter, pretends that it has all of the voter's.
+ */
 function flattered<R extends PreVote | Vote>(request: R, voter: { received: string; term: number }): R {
   const [theirs, own] = [parseGtidSet(request.standing.received), parseGtidSet(voter.received)];
   if (countGtid(theirs) < countGtid(own)) return request;
@@ -63,7 +68,7 @@ function votesUnderALivingLeader(state: State, event: Event): readonly [State, E
   return [{ ...state, startedAt: -Infinity, role: { ...state.role, answeredAt: -Infinity } }, event];
 }
 
-/** Takes what a running mysqld has received for all that it will ever receive. */
+/** Assumes that an already running mysqld will receive no more transactions. */
 function trustsWhatItFinds(state: State, event: Event): readonly [State, Event] {
   if (event.type !== "mysqldReady" || state.ballot === undefined) return [state, event];
   const { term } = state.durable;
@@ -74,13 +79,13 @@ function trustsWhatItFinds(state: State, event: Event): readonly [State, Event] 
   ];
 }
 
-/** Takes an interrupted clone for data. */
+/** Treats an interrupted clone as valid data. */
 function trustsHalfAClone(state: State, event: Event): readonly [State, Event] {
   const trusting = { ...state.durable, cloning: false, abstain: false };
   return [event.type === "started" ? { ...state, durable: trusting } : state, event];
 }
 
-/** Takes every follower for one that has caught up. */
+/** Assumes that every follower has caught up. */
 const asksUnseen = (state: State, event: Event): readonly [State, Event] => [
   state,
   event.type === "quiesced" ? { ...event, executed: "" } : event,
@@ -195,7 +200,7 @@ export interface Noticed {
   readonly failure: string;
 }
 
-/** The first seed that fails with the mutant and holds without it, and how it fails. */
+/** Finds the first seed that fails with the mutant and passes without it. */
 export function noticed({ options, scenario, breaks }: Mutant): Noticed | undefined {
   const fails = (seed: number, how: Mutant["options"]): string | undefined =>
     scenario === undefined ? runSchedule(seed, how).failure : runScenario(scenario, { ...how, seed });
@@ -207,7 +212,7 @@ export function noticed({ options, scenario, breaks }: Mutant): Noticed | undefi
   return undefined;
 }
 
-/** Why the scenario fails; undefined = it holds. */
+/** Returns the failure message, or undefined if the scenario passes. */
 export function runScenario(scenario: Scenario, options: Partial<SimulationOptions>): string | undefined {
   try {
     scenario(options);

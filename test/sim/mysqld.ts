@@ -1,11 +1,13 @@
 /**
- * A model of mysqld at the level of transactions, as measured (mysql.md): AFTER_SYNC, commits in the order of
- * the binary log, a replica's set = retrieved ∪ executed, recovery that commits whatever the binary log
- * holds, dump threads that skip what the replica has, and therefore acknowledgements that never come again.
+ * A transaction-level model of mysqld's measured behaviour (mysql.md):
+ * - Semi-sync uses AFTER_SYNC, and transactions commit in binary log order.
+ * - A replica's GTID set is the union of its retrieved and executed sets.
+ * - Crash recovery commits everything in the binary log.
+ * - Dump threads skip what a replica already has, so a lost acknowledgement is never repeated.
  */
 import { newTx, TxSet, type Tx } from "./gtids";
 
-/** The receiver thread, as far as the rest of mysqld needs it (replication.ts). */
+/** The part of the receiver thread (replication.ts) that the rest of the model uses. */
 export interface ReceiverThread {
   readonly target: { readonly name: string; readonly term: number; readonly acknowledge: boolean };
   readonly connected: boolean;
@@ -16,30 +18,26 @@ export interface ReceiverThread {
 /** The connection to a replica's receiver, from the source's side. */
 export interface DumpThread {
   readonly replicaName: string;
-  /** There is more in the binary log. */
+  /** Sends new transactions from the binary log. */
   pump(): void;
-  /** The source's process ended. */
+  /** Called when the source's process exits. */
   sourceGone(): void;
-  /** The connection is lost with all that was on it. */
+  /** Drops the connection and all data in transit. */
   breakOff(): void;
 }
 
-/** The data on the volume. */
 export class Volume {
-  /** In the order of the binary log; replicas write what they apply (log_replica_updates). */
+  /** Replicas also log the transactions that they apply (log_replica_updates). */
   binlog: Tx[] = [];
-  /** How many of them the engine has committed: a prefix. */
+  /** The length of the prefix of `binlog` that the storage engine has committed. */
   committed = 0;
-  /** Received and not applied. */
+  /** Transactions that have been received but not applied. */
   relay: Tx[] = [];
-  /** A CLONE was begun and did not end: the old data is gone, the new not there. */
+  /** An unfinished CLONE has deleted the old data without completing the new data. */
   broken = false;
-  /** Since the last arming the flushes are relaxed: a power cut may take the end away. */
+  /** Flushing is relaxed, so a power loss may lose the most recent transactions. */
   relaxed = false;
-  /**
-   * Power was cut while it was, and no mysqld has been started since: until then each start of the agent sees
-   * it.
-   */
+  /** Power was lost while flushing was relaxed. Every agent start sees this until mysqld has started. */
   unsafe = false;
   /** The data directory was emptied, and no mysqld has been started since. */
   emptied = false;
@@ -53,19 +51,17 @@ export interface Session {
   readonly done: (outcome: Outcome) => void;
 }
 
-/** Told what a mysqld does. */
 export interface Watcher {
-  /** Nothing can be written to the volume. */
   full(): boolean;
-  /** The engine has committed a client's transaction and its OK leaves. */
+  /** Called when the engine has committed a client's transaction and returns OK. */
   acknowledged(tx: Tx, ackers: readonly string[]): void;
-  /** Something was appended to the binary log. */
+  /** Called after each append to the binary log. */
   appended(): void;
 }
 
 export class Mysqld {
   up = false;
-  /** Which process: a verb that meets another one than it began with has failed. */
+  /** Identifies the process. An action fails if mysqld restarts while it runs. */
   incarnation = 0;
   superReadOnly = true;
   readOnly = true;
@@ -74,14 +70,14 @@ export class Mysqld {
   k = 0;
   applier = false;
   receiver: ReceiverThread | undefined;
-  /** SIGSTOPped until then (true time). */
+  /** The process is suspended (SIGSTOP) until this true time. */
   stoppedUntil = 0;
-  /** retrieved ∪ executed; what waits for an acknowledgement is in neither. */
+  /** The union of the retrieved and executed sets. Commits that await acknowledgement are in neither. */
   received = new TxSet();
   readonly wires = new Set<DumpThread>();
-  /** Closed by the replica, which the dump thread has not noticed: it still reads acknowledgements. */
+  /** Dump threads that still read acknowledgements, unaware that the replica has closed the connection. */
   readonly lingering = new Set<DumpThread>();
-  /** Instances whose replication account is locked here. On the volume: a restart does not lift it. */
+  /** Instances whose replication account is locked on this server. Locks survive a restart. */
   readonly locked = new Set<string>();
   private sessions = new Map<Tx, Session>();
   /** How far each semi-sync replica has acknowledged: an index into the binary log. */
@@ -102,12 +98,11 @@ export class Mysqld {
     return this.watcher.full();
   }
 
-  /** Clients are let in to write. */
   get openForWrites(): boolean {
     return this.up && !this.offline && !this.readOnly && !this.superReadOnly;
   }
 
-  /** Start after any end: recovery commits the binary log to its last whole transaction. */
+  /** Starts mysqld. Crash recovery commits the binary log up to its last complete transaction. */
   boot(): void {
     const { volume } = this;
     if (volume.broken) this.volume = new Volume(volume.uuid);
@@ -124,7 +119,7 @@ export class Mysqld {
     this.acked.clear();
   }
 
-  /** Reads the set and the next number from the volume. */
+  /** Recomputes the GTID set and the next transaction number from the volume. */
   rebuild(): void {
     const { binlog, committed, relay, uuid } = this.volume;
     this.received = TxSet.of(binlog.slice(0, committed));
@@ -132,7 +127,7 @@ export class Mysqld {
     for (const tx of relay) this.received.add(tx);
   }
 
-  /** SIGKILL or crash. Clients of waiting commits learn nothing. */
+  /** Simulates SIGKILL or a crash. Clients with waiting commits receive no result. */
   kill(): void {
     if (!this.up) return;
     this.up = false;
@@ -154,7 +149,7 @@ export class Mysqld {
     this.kill();
   }
 
-  /** offline_mode=ON and KILL of the rest: the commits still wait, and the clients are gone. */
+  /** Simulates offline_mode=ON and KILL of the remaining sessions. Their commits keep waiting. */
   cutClients(): void {
     for (const { done } of this.sessions.values()) done("unknown");
     this.sessions.clear();
@@ -196,7 +191,9 @@ export class Mysqld {
     this.tryCommit();
   }
 
-  /** Locks the account of an instance and kills its dump threads: nothing more of it is read. */
+  /**
+   * Locks an instance's account and kills its dump threads, so that its acknowledgements are no longer read.
+   */
   exclude(instance: string): void {
     this.locked.add(instance);
     for (const wire of [...this.wires, ...this.lingering]) if (wire.replicaName === instance) wire.breakOff();
@@ -231,16 +228,14 @@ export class Mysqld {
     return [...this.acked].filter(([, upTo]) => upTo >= index).map(([name]) => name);
   }
 
-  /**
-   * A transaction comes from the source. The relay log has it from now on, whatever happens to the process.
-   */
+  /** Appends a transaction from the source to the relay log, where it survives a process crash. */
   receive(tx: Tx): void {
-    if (this.received.has(tx.gtid)) return; // MySQL goes by the GTID alone.
+    if (this.received.has(tx.gtid)) return; // MySQL compares only the GTID.
     this.received.add(tx);
     this.volume.relay.push(tx);
   }
 
-  /** The applier's next transactions, `most` at a time. */
+  /** Applies up to `limit` transactions from the relay log. */
   apply(most: number): void {
     for (const tx of this.volume.relay.splice(0, most)) this.append(tx);
   }
@@ -260,7 +255,7 @@ export class Mysqld {
     return this.write("foreign");
   }
 
-  /** A power cut under relaxed flushes takes some of the end away. */
+  /** Discards the last `lost` transactions if flushing is relaxed. */
   losePower(lost: number): void {
     const { volume } = this;
     if (!volume.relaxed) return;
@@ -271,7 +266,7 @@ export class Mysqld {
     volume.committed = Math.min(volume.committed, volume.binlog.length);
   }
 
-  /** The donor's engine-committed data; a new server. */
+  /** Copies the donor's engine-committed data, under a new server UUID. */
   cloneFrom(donor: Mysqld, uuid: string): void {
     const copy = new Volume(uuid);
     copy.binlog = donor.volume.binlog.slice(0, donor.volume.committed);

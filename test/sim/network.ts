@@ -5,9 +5,9 @@ export class Network {
   private readonly blocked = new Set<string>();
   loss = 0;
   duplication = 0;
-  /** Share of messages that take up to three seconds, long after the state has changed. */
+  /** The fraction of messages that are delayed by up to three seconds. */
   lateness = 0;
-  /** Upper bound of a usual delay, ms; one in a hundred takes up to ten times as long. */
+  /** The maximum normal delay. One message in a hundred takes ten times as long. */
   delayMs = 4;
 
   constructor(private readonly random: Random) {}
@@ -29,7 +29,7 @@ export class Network {
     return this.random.odds(0.01) ? usual * 10 : usual;
   }
 
-  /** The delays of the copies that will arrive: none when lost. */
+  /** Returns the delay of each copy of a message that will arrive, or none if the message is lost. */
   copies(from: string, to: string): number[] {
     if (!this.up(from, to) || this.random.odds(this.loss)) return [];
     const delays = [this.random.odds(this.lateness) ? this.random.between(200, 3_000) : this.delay()];

@@ -1,6 +1,7 @@
 /**
- * Runs verbs for one agent process, as the real port does: a second verb of one kind waits, a grown term ends
- * the older ones, mysqld's death ends those that need it, and each ends exactly once.
+ * Runs mysqld actions for one agent, as the real port does. Actions of the same kind run sequentially, a
+ * newer term cancels older actions, and mysqld's exit fails those that need it. Each action finishes exactly
+ * once.
  */
 import type { Event, Term, Verb, VerbName } from "../../agent/raft";
 import { DataLost, VerbFailure, type Program, type VerbHost, type Wait } from "./verbHost";
@@ -8,13 +9,10 @@ import { programOf, UNBOUND } from "./verbs";
 
 const POLL_MS = 8;
 
-/** What the schedule does to a verb, unless it ends before. */
+/** A fault that the schedule injects into an action, unless the action finishes first. */
 export interface Fate {
   readonly failsAfterMs?: number;
-  /**
-   * Its first statement (0) or its second (1) hangs, as one does behind a lock: other verbs continue
-   * meanwhile.
-   */
+  /** The first (0) or second (1) statement hangs, as if waiting for a lock. Other actions continue. */
   readonly hangs?: { readonly at: number; readonly ms: number };
 }
 
@@ -22,17 +20,17 @@ interface Job {
   readonly term: Term;
   readonly verb: Verb;
   readonly program: Program;
-  /** The mysqld it began with; undefined for those that start one. */
+  /** The mysqld process on which the action started. Undefined for actions that start mysqld. */
   readonly incarnation: number | undefined;
   ended: boolean;
   hangs: Fate["hangs"];
-  /** Statements begun. */
+  /** The number of statements started. */
   statements: number;
 }
 
 export interface PortHost extends VerbHost {
   after(ms: number, run: () => void): void;
-  /** True time until which the agent's process is stopped, 0 = runs. */
+  /** Returns the true time until which the agent is suspended, or 0 if it is running. */
   stalledUntil(): number;
   post(event: Event): void;
   fateOf(verb: VerbName): Fate;
@@ -51,7 +49,7 @@ const ENDED_BY_FENCE: ReadonlySet<VerbName> = new Set([
   "follow",
 ]);
 
-/** Both move the receiver: they run one after the other, in the order given. */
+/** `follow` and `stopReceiver` both control the receiver, so they share a queue. */
 const laneOf = (verb: VerbName): VerbName => (verb === "follow" ? "stopReceiver" : verb);
 
 export class Port {
@@ -78,7 +76,7 @@ export class Port {
     else this.begin(job);
   }
 
-  /** Ends verbs that could open what the fence closes. */
+  /** Cancels the actions that could undo the fence. */
   private endWriters(): void {
     for (const job of [...this.running.values(), ...this.queued])
       if (ENDED_BY_FENCE.has(job.verb.verb)) this.fail(job, "fenced");
@@ -89,12 +87,12 @@ export class Port {
       if (job.term < term && !UNBOUND.has(job.verb.verb)) this.fail(job, "superseded");
   }
 
-  /** mysqld's end belongs to one of these verbs while it runs. */
+  /** While one of these actions runs, it handles mysqld's exit. */
   get ownsMysqld(): boolean {
     return this.running.has("startMysqld") || this.running.has("rewind") || this.running.has("clone");
   }
 
-  /** mysqld died beneath a verb that is starting one. */
+  /** Fails the actions that were starting mysqld. */
   mysqldDied(): void {
     for (const name of ["startMysqld", "rewind"] as const) {
       const job = this.running.get(name);

@@ -1,4 +1,4 @@
-/** Many schedules in several processes. They run a bundle: the loader's wrappers would halve the rate. */
+/** Runs schedules in several processes. They run a bundle, because the loader's wrappers halve throughput. */
 import { fork, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
@@ -10,18 +10,18 @@ const ROOT = join(__dirname, "..", "..");
 const CHUNK = 250;
 const PROGRESS_MS = 15_000;
 const DUTY_MS = 1_000;
-/** Then the run ends: more failures show nothing new. */
+/** The run stops after this many failures, because more would reveal nothing new. */
 const FAILURES_MAX = 40;
 
 export interface Run extends Range {
   readonly workers: number;
   /**
-   * No schedule is begun after this time (ms since 1970), which may change; what is under way is finished.
+   * No batch starts after this time (epoch milliseconds), which may change during the run. Running batches
+   * finish.
    */
   readonly stop: { readonly at: number };
-  /** Share of a core's time that each process may take, 0 to 1, which may change; absent = all. */
+  /** The fraction of a core that each process may use, which may change during the run. Defaults to 1. */
   readonly duty?: { readonly share: number };
-  /** Called for each failure. */
   readonly say: (line: string) => void;
   /** Called with the progress. */
   readonly progress?: (line: string) => void;
@@ -71,7 +71,7 @@ export async function runMany({ from, count, workers, stop, duty, say, progress 
   return { tally, seconds: seconds() };
 }
 
-/** Feeds one process until there is nothing left. @throws Error when it ends before. */
+/** Sends batches to one process until none is left. Rejects if the process exits early. */
 function work(
   child: ChildProcess,
   take: () => Range | undefined,

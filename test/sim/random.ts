@@ -1,6 +1,5 @@
 /**
- * Chance from a seed: the same seed gives the same simulation, event for event. Mulberry32: small, fast, good
- * enough.
+ * A small, fast pseudorandom generator (Mulberry32). The same seed reproduces a simulation event for event.
  */
 export class Random {
   private state: number;
@@ -9,7 +8,7 @@ export class Random {
     this.state = (Math.imul(seed ^ 0x9e3779b9, 0x85ebca6b) ^ seed) >>> 0;
   }
 
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   next(): number {
     this.state = (this.state + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(this.state ^ (this.state >>> 15), this.state | 1);
@@ -21,7 +20,7 @@ export class Random {
     return low + this.next() * (high - low);
   }
 
-  /** A whole number in [0, n). */
+  /** Returns an integer in [0, n). */
   int(n: number): number {
     return Math.floor(this.next() * n);
   }

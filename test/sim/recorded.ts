@@ -1,4 +1,4 @@
-/** Begins a long run where the recorded ones ended, and records it in docs/figures/simulation.json. */
+/** Continues after the recorded runs, and records the new run in docs/figures/simulation.json. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { commit, FIGURES } from "../../testkit/command/result";
@@ -7,7 +7,7 @@ import { emptyLedger, nextSeed, record, type Ledger } from "./ledger";
 
 const LEDGER = join(FIGURES, "simulation.json");
 
-/** `run` gets the first seed that no run has had. Only one such run at a time. */
+/** Passes the first unused seed to `run`. Recorded runs must not overlap. */
 export async function recorded(run: (from: number) => Promise<Outcome>): Promise<Outcome> {
   const ledger = existsSync(LEDGER) ? (JSON.parse(readFileSync(LEDGER, "utf8")) as Ledger) : emptyLedger;
   const begun = { at: new Date().toISOString(), commit: commit(), from: nextSeed(ledger) };

@@ -1,7 +1,7 @@
 /**
- * Receiver and dump thread: one TCP connection at a time, in order, both ways. A stopped receiver's
- * acknowledgements may still be on their way; a reconnect after receipt never brings the acknowledgement
- * again (mysql.md, Lost acknowledgements).
+ * Models the receiver and dump threads, which share one ordered TCP connection at a time. A stopped
+ * receiver's acknowledgements may still be in transit. After reconnecting, a replica never repeats an
+ * acknowledgement (mysql.md, Lost acknowledgements).
  */
 import type { Tx } from "./gtids";
 import type { DumpThread, Mysqld, ReceiverThread } from "./mysqld";
@@ -9,26 +9,25 @@ import type { Clock } from "./clock";
 import type { Network } from "./network";
 import type { Random } from "./random";
 
-/** What the threads need of the simulation. */
 export interface Environment {
   readonly clock: Clock;
   readonly network: Network;
   readonly random: Random;
   mysqldOf(member: string): Mysqld | undefined;
-  /** The member whose volume the instance has now. */
+  /** Returns the member ID of the instance's current volume. */
   identityOf(instance: string): string;
-  /** Before a source counts an acknowledgement of the member. */
+  /** Called before a source counts the member's acknowledgement. */
   beforeAck(source: string, memberId: string, upTo: number): void;
-  /** Before a replica writes to its relay log what a leader of `term` sent. */
+  /** Called before a replica writes transactions from the leader of `term` to its relay log. */
   beforeReceive(replica: string, term: number): void;
   wake(replica: string): void;
 }
 
-/** A wedged connection is given up after this long (replica_net_timeout, TCP). */
+/** A stalled connection is reset after this time (replica_net_timeout, TCP). */
 const STALL_LIMIT_MS = 1_500;
 const RESEND_MS = 40;
 
-/** The receiver thread: connects, reconnects, until stopped. */
+/** Connects and reconnects to the source until it is stopped. */
 export class Receiver implements ReceiverThread {
   stopped = false;
   wire: Wire | undefined;
@@ -116,14 +115,14 @@ export class Wire implements DumpThread {
     return this.receiver.replica.name;
   }
 
-  /** The dump thread: what the replica lacks goes out in the order of the source's binary log. */
+  /** Sends the transactions that the replica is missing, in binary log order. */
   pump(): void {
     const { binlog } = this.source.volume;
     if (this.closed || this.position === binlog.length) return;
     const held = this.receiver.replica.received;
     const list = binlog.slice(this.position).filter(({ gtid }) => !held.has(gtid));
     this.position = binlog.length;
-    if (list.length === 0) return; // All skipped: nothing to acknowledge, now or ever.
+    if (list.length === 0) return; // Skipped transactions are never acknowledged.
     this.down.push({ list, upTo: this.position });
     if (!this.downBusy) this.deliverAfter(this.env.network.delay());
   }
@@ -152,7 +151,7 @@ export class Wire implements DumpThread {
     if (this.down.length > 0) this.deliverAfter(this.env.network.delay());
   }
 
-  /** The direction is cut: TCP repeats itself for a while, then the connection is reset. */
+  /** While the link is blocked, TCP retransmits for a while and then resets the connection. */
   private stall(): void {
     const { now } = this.env.clock;
     this.stalledSince ??= now;
@@ -165,7 +164,7 @@ export class Wire implements DumpThread {
     if (!this.ackBusy) this.carryAck(this.env.network.delay(), this.env.clock.now);
   }
 
-  /** Goes on although the replica's side has closed: what was sent may still arrive. */
+  /** An acknowledgement in transit may still arrive after the replica has closed the connection. */
   private carryAck(ms: number, since: number): void {
     this.ackBusy = true;
     if (this.closed) this.source.lingering.add(this);
@@ -190,14 +189,14 @@ export class Wire implements DumpThread {
     return this.env.network.up(from, to);
   }
 
-  /** Both ends lose the connection and all that was on it. */
+  /** Drops the connection at both ends, with all data in transit. */
   breakOff(): void {
     this.dropped = true;
     this.down = [];
     this.reset();
   }
 
-  /** Given up by TCP. What had come until then is still read; no more acknowledgements are sent. */
+  /** Simulates a TCP timeout. Data that has arrived is still read, but no more acknowledgements are sent. */
   private reset(): void {
     this.dropped = true;
     if (this.closed) return;
@@ -205,7 +204,7 @@ export class Wire implements DumpThread {
     if (this.receiver.wire === this) this.receiver.reconnect();
   }
 
-  /** The source's process ended; what is on the wire still arrives. */
+  /** Data in transit still arrives after the source's process has exited. */
   sourceGone(): void {
     this.closed = true;
     if (this.down.length === 0) this.receiver.reconnect();

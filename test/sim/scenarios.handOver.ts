@@ -1,4 +1,4 @@
-/** Scenarios, as in scenarios.ts, of a hand-over for which members turn to the successor in advance. */
+/** Scenarios (see scenarios.ts) for a switchover in which replicas repoint to the target in advance. */
 import type { Heartbeat, Message } from "../../agent/raft";
 import { healthyCluster, newLeader } from "./healthyCluster";
 import type { Member } from "./member";
@@ -14,7 +14,7 @@ const sourceOf = ({ mysqld: { receiver } }: Member): string | undefined =>
 const ask = (leader: Member, to: Member): void =>
   leader.post({ type: "transfer", to: to.name, reason: "asked for" });
 
-/** The agents' messages come in order, and pass where the network is blocked for mysqlds. */
+/** Delivers the agents' messages in order, even where the network is blocked for replication. */
 function carryApart(
   sim: Simulation,
   passes: (message: Message, from: Member, to: Member) => boolean = () => true,
@@ -25,7 +25,9 @@ function carryApart(
   };
 }
 
-/** The other alone acknowledges some commits: the successor's mysqld is cut off, its agent is not. */
+/**
+ * Blocks replication to the target, but not its agent, so that only the other replica acknowledges commits.
+ */
 function leaveBehind(sim: Simulation, leader: Member, successor: Member): void {
   carryApart(sim);
   sim.network.block(leader.name, successor.name);
@@ -33,7 +35,7 @@ function leaveBehind(sim: Simulation, leader: Member, successor: Member): void {
   sim.runUntil("commits that it lacks", 1_000, () => sim.clients.ok >= ok + 3);
 }
 
-/** It costs one election, in which the other's receiver runs on. */
+/** A switchover takes one election, during which the repointed replica stays connected. */
 export const turnsAndStays: Scenario = (options) => {
   const { sim, leader, f1: successor, f2: other } = healthyCluster(options);
   const { term } = leader.durable;
@@ -49,7 +51,7 @@ export const turnsAndStays: Scenario = (options) => {
   healAndSettle(sim);
 };
 
-/** Nobody may turn to one that lacks commits, and it cannot win. */
+/** No replica may repoint to a target that is missing commits, and that target cannot win. */
 export const successorIsBehind: Scenario = (options) => {
   const { sim, leader, f1: successor, f2: other } = healthyCluster(options);
   leaveBehind(sim, leader, successor);
@@ -60,7 +62,7 @@ export const successorIsBehind: Scenario = (options) => {
   healAndSettle(sim);
 };
 
-/** Every commit waits for it at that moment. */
+/** The target dies after the other replica has repointed to it, when every commit depends on it. */
 export const successorDiesWhenTheOtherHasTurned: Scenario = (options) => {
   const { sim, leader, f1: successor, f2: other } = healthyCluster(options);
   sim.began = (_member, verb) => {
@@ -74,7 +76,7 @@ export const successorDiesWhenTheOtherHasTurned: Scenario = (options) => {
   healAndSettle(sim);
 };
 
-/** The other acknowledges commits of a term of which its agent has not heard. @returns all three */
+/** Makes the repointed replica acknowledge commits of a term that its agent does not know about. */
 function acknowledgesUnaware(options: Parameters<Scenario>[0]) {
   const { sim, leader, f1: successor, f2: other } = healthyCluster(options);
   let earlier: Heartbeat | undefined;
@@ -83,7 +85,7 @@ function acknowledgesUnaware(options: Parameters<Scenario>[0]) {
     return from !== successor || to !== other;
   });
   sim.run(300);
-  // Its mysqld gets nothing of the next term; its agent answers.
+  // The former leader's mysqld receives nothing from the next term, but its agent responds.
   sim.began = (_member, verb) => verb === "drain" && sim.network.block(successor.name, leader.name);
   ask(leader, successor);
   sim.runUntil("another opens", 2_000, newLeader(sim, leader));
@@ -92,7 +94,10 @@ function acknowledgesUnaware(options: Parameters<Scenario>[0]) {
   return { sim, leader, successor, other, earlier };
 }
 
-/** It loses what it has acknowledged, and the successor is away: the former leader must not get its vote. */
+/**
+ * The repointed replica loses commits that it acknowledged while the new leader is down. It must not vote for
+ * the former leader.
+ */
 export const turnedAndLosesPower: Scenario = (options) => {
   const { sim, successor, other } = acknowledgesUnaware(options);
   successor.killPod(9_000);
@@ -102,11 +107,11 @@ export const turnedAndLosesPower: Scenario = (options) => {
   healAndSettle(sim);
 };
 
-/** A heartbeat of before the hand-over comes late: what the successor has written is not errant. */
+/** A heartbeat from before the switchover arrives late. The new leader's writes must not count as errant. */
 export const turnedAndCalledBackLate: Scenario = (options) => {
   const { sim, other, earlier } = acknowledgesUnaware(options);
   const { uuid } = other.mysqld.volume;
-  // An agent that has been restarted does not know that it was overtaken.
+  // A restarted agent would not know that the heartbeat is outdated.
   if (earlier) other.receive({ ...earlier, round: Number.MAX_SAFE_INTEGER });
   sim.run(100);
   healAndSettle(sim);

@@ -15,7 +15,7 @@ function cutOff(sim: Simulation, one: Member, ...others: readonly Member[]): voi
   }
 }
 
-/** Two learners are to become voters; the old voters hear of the first only later. */
+/** Two learners are promoted, and the existing voters receive the first change late. */
 export const twoAfterAnother: Scenario = (options) => {
   const { sim, leader } = healthyCluster({ ...options, shape: { voters: 3, learners: 2 } });
   const slow = sim.members.filter(({ memberId }) => votersOf(sim).includes(memberId));
@@ -26,7 +26,7 @@ export const twoAfterAnother: Scenario = (options) => {
   healAndSettle(sim);
 };
 
-/** The lost voter of two and a witness comes back, follows, and then receives nothing for a while. */
+/** With two instances and a witness, the lost instance returns, starts replicating and then stalls. */
 export const comesBackAndHangs: Scenario = (options) => {
   const { sim, leader, followers } = healthyCluster({ ...options, shape: { voters: 2, witness: true } });
   const other = followers.find(({ dataless }) => !dataless);
@@ -43,7 +43,9 @@ export const comesBackAndHangs: Scenario = (options) => {
   healAndSettle(sim);
 };
 
-/** One of four leaves; it hears of it late, and is the only one whose mysqld acknowledges meanwhile. */
+/**
+ * One of four voters learns late that it was removed. Until then, it is the only replica that acknowledges.
+ */
 export const onlyTheLeavingAcknowledges: Scenario = (options) => {
   const { sim, followers, f1: leaving } = healthyCluster({ ...options, members: 4 });
   for (const one of followers) if (one !== leaving) one.mysqld.stoppedUntil = sim.clock.now + 1_500;
@@ -55,8 +57,8 @@ export const onlyTheLeavingAcknowledges: Scenario = (options) => {
 };
 
 /**
- * The leader of two and a witness goes on without the other, then is cut off itself. The other knows the old
- * configuration only, and asks the witness.
+ * With two instances and a witness, the leader removes the other instance and is then partitioned itself. The
+ * other instance knows only the old configuration, and requests the witness's vote.
  */
 export const theWitnessKnowsBetter: Scenario = (options) => {
   const { sim, leader, followers } = healthyCluster({ ...options, shape: { voters: 2, witness: true } });
@@ -74,8 +76,8 @@ export const theWitnessKnowsBetter: Scenario = (options) => {
 };
 
 /**
- * Two of five allow longer silences and leave, one right after the other; their leader is cut off from those
- * who stay.
+ * Two of five voters have longer election timeouts and are removed in quick succession. The leader is then
+ * partitioned from the remaining voters.
  */
 export const leaversWerePatient: Scenario = (options) => {
   const { sim, leader, followers } = healthyCluster({ ...options, members: 5 });
@@ -93,8 +95,8 @@ export const leaversWerePatient: Scenario = (options) => {
 };
 
 /**
- * Two of three are lost, the third goes on alone by a person's word; then they come back and hear nothing of
- * it.
+ * Two of three members are lost, and an administrator recovers the cluster from the third. The lost members
+ * then return, unaware of the recovery.
  */
 export const theLostComeBack: Scenario = (options) => {
   const { sim, leader, followers, f1: survivor } = healthyCluster(options);
@@ -112,7 +114,7 @@ export const theLostComeBack: Scenario = (options) => {
   healAndSettle(sim);
 };
 
-/** One of four leaves whose agent is dead: its mysqld goes on to acknowledge. */
+/** One of four voters is removed while its agent is down, so its mysqld keeps acknowledging. */
 export const itsAgentIsDead: Scenario = (options) => {
   const { sim, f1: leaving } = healthyCluster({ ...options, members: 4 });
   leaving.killAgent(5_000);
@@ -121,7 +123,7 @@ export const itsAgentIsDead: Scenario = (options) => {
   healAndSettle(sim);
 };
 
-/** The same, and the leader leads again later: the receiver is still pointed at it. */
+/** A removed voter's agent stays down, so its receiver still points at the leader when that is re-elected. */
 export const itsAgentIsDeadForLong: Scenario = (options) => {
   const { sim, leader, f1: leaving, f2: next } = healthyCluster({ ...options, members: 4 });
   leaving.killAgent(12_000);

@@ -1,7 +1,7 @@
 /**
- * Scenarios that lead to situations which random schedules hardly reach. Each holds for the real core on
- * every seed, and brings down the mutant it was written for (mutants.ts) on one of the first few. The seed
- * moves the delays; the faults are chosen by hand, and a random schedule may draw them, too.
+ * Scenarios for situations that random schedules rarely reach. Each passes with the real core for every seed,
+ * and detects its mutant (mutants.ts) within the first few seeds. The seed varies only the delays. The faults
+ * are fixed, but a random schedule could also draw them.
  */
 import type { Message } from "../../agent/raft";
 import { healthyCluster, newLeader } from "./healthyCluster";
@@ -14,13 +14,13 @@ export type Scenario = (options: Partial<SimulationOptions>) => void;
 
 const LOST = Infinity;
 
-/** Waits until all have the same and no message is under way. */
+/** Stops the clients and waits for replication to catch up. */
 function pauseWrites(sim: Simulation): void {
   sim.clients.paused = true;
   sim.run(400);
 }
 
-/** Ends all faults, and waits until the cluster has settled. */
+/** Clears all faults and waits until the cluster has settled. */
 export function healAndSettle(sim: Simulation): void {
   sim.carry = sim.began = undefined;
   sim.clients.paused = false;
@@ -31,15 +31,15 @@ export function healAndSettle(sim: Simulation): void {
 const isGrant = (message: Message): boolean => message.type === "voteReply" && message.granted;
 
 /**
- * The leader's whole machine stands still until others elect, and wakes just as a voter's receiver is being
- * stopped: a client's commit reaches that voter, and is acknowledged by it, before the leader has closed
- * anything. The set must be read after that.
+ * The leader's machine freezes until the others hold an election, and resumes just as a voter is stopping its
+ * receiver. That voter acknowledges a client's commit before the leader is fenced, so it must read its GTID
+ * set only after the receiver has stopped.
  */
 export const commitWhileTheVoterStops: Scenario = (options) => {
   const { sim, leader } = healthyCluster(options);
   pauseWrites(sim);
   sim.network.delayMs = 0.4;
-  sim.clocksJumped = true; // Who stood still does not know for how long: for reads no lease helps against that.
+  sim.clocksJumped = true; // A frozen machine cannot measure the pause, so no lease can prevent stale reads.
   leader.frozenUntil = leader.stalledUntil = leader.mysqld.stoppedUntil = sim.clock.now + 10_000;
   sim.began = (member, verb) => {
     if (verb !== "stopReceiver" || member === leader || member.agent?.state.role.role === "candidate") return;
@@ -51,9 +51,7 @@ export const commitWhileTheVoterStops: Scenario = (options) => {
   healAndSettle(sim);
 };
 
-/**
- * The replicas have received what clients were told is safe, and applied none of it, when the leader is lost.
- */
+/** The leader is lost when the replicas have received its acknowledged commits but applied none of them. */
 export const backlogAtTheLeadersEnd: Scenario = (options) => {
   const { sim, leader, followers } = healthyCluster(options);
   pauseWrites(sim);
@@ -67,8 +65,8 @@ export const backlogAtTheLeadersEnd: Scenario = (options) => {
 };
 
 /**
- * The only replica that acknowledged has applied nothing when its mysqld dies. It turns to its leader again,
- * hears nothing from it, and then the leader is lost: what lies in those relay logs is all there is.
+ * The only replica that acknowledged some commits crashes before applying them. It repoints to the leader but
+ * receives nothing, and then the leader is lost. Its relay logs hold the only copy of those commits.
  */
 export const turnsWithABacklog: Scenario = (options) => {
   const { sim, leader, f1, f2 } = healthyCluster(options);
@@ -90,9 +88,9 @@ export const turnsWithABacklog: Scenario = (options) => {
 };
 
 /**
- * A hand-over to a member whose connection hiccups: the last commit was acknowledged by the other alone, and
- * arrives here a moment after the gate was closed. Who was asked for leads, by one election. It says that it
- * is too far behind for others to turn to it.
+ * A brief network fault delays the last commit to the switchover target until just after writes are blocked.
+ * The target must still become the leader in one election. It reports too much lag for the other replica to
+ * repoint to it in advance.
  */
 export const handOverToOneThatLacksTheLast: Scenario = (options) => {
   const { sim, leader, f1: target } = healthyCluster(options);
@@ -116,8 +114,8 @@ export const handOverToOneThatLacksTheLast: Scenario = (options) => {
 };
 
 /**
- * One of five received what nobody else acknowledged, and is away. The ex-primary's tail is cut; it leads
- * again, and numbers its transactions anew. Then the one that was away comes back with the old ones.
+ * One of five members receives unacknowledged transactions and goes down. The former primary discards them,
+ * is re-elected and writes new transactions. The member then returns with the discarded ones.
  */
 export const cutAndLeadAgain: Scenario = (options) => {
   const { sim, leader, followers, f1: holder } = healthyCluster({ ...options, members: 5 });
@@ -126,7 +124,7 @@ export const cutAndLeadAgain: Scenario = (options) => {
   sim.run(20);
   leader.killMysqld("scenario");
   holder.killPod(9_000);
-  sim.run(50); // What was on the wire is lost.
+  sim.run(50); // Data in transit is lost.
   sim.network.heal();
   sim.runUntil("another opens", 5_000, newLeader(sim, leader));
   sim.runUntil("the ex-primary follows", 5_000, () => leader.mysqld.receiver?.connected === true);
@@ -137,8 +135,8 @@ export const cutAndLeadAgain: Scenario = (options) => {
 };
 
 /**
- * Two of five stand in one term. The voter grants one and its agent is restarted; then the other's request
- * arrives, late: the vote of that term is given.
+ * Two of five members are candidates in the same term. A voter grants one vote and its agent restarts. The
+ * other candidate's request then arrives, and must be rejected.
  */
 export const lateRequestAfterRestart: Scenario = (options) => {
   const { sim, leader } = healthyCluster({ ...options, members: 5 });
@@ -150,7 +148,7 @@ export const lateRequestAfterRestart: Scenario = (options) => {
   sim.carry = (message, from, to) => {
     if (message.type === "vote" && first === undefined) first = from;
     if (from === first) {
-      // Of the first candidate nothing is heard but one request, and that late.
+      // Drop all of the first candidate's messages, except one request that is delivered later.
       if (message.type === "vote" && voter === undefined) [voter, late] = [to, message];
       return LOST;
     }
@@ -170,10 +168,10 @@ export const lateRequestAfterRestart: Scenario = (options) => {
 };
 
 /**
- * An agent was restarted beside a mysqld that answers it just as the others elect: its receiver is still
- * there, and its vote is the missing one. The old leader's machine stands still but for its mysqld, and
- * another follower has heard of no election: with the voter's acknowledgement a client would get an OK that
- * the new leader knows nothing of.
+ * A restarted agent reaches its mysqld only during an election in which its vote is decisive, and the
+ * receiver is still running. The old leader is frozen except for its mysqld, and another follower is unaware
+ * of the election. If the voter still acknowledged, a client would get OK for a commit that the new leader
+ * does not have.
  */
 export const restartedBesideItsMysqld: Scenario = (options) => {
   const { sim, leader, followers, f1: voter } = healthyCluster({ ...options, members: 5 });
@@ -196,8 +194,8 @@ export const restartedBesideItsMysqld: Scenario = (options) => {
 };
 
 /**
- * The first leader has a long tail nobody acknowledged, the second term's survivor a few acknowledged
- * commits: fewer transactions, of a later term, are worth more.
+ * The first leader has many unacknowledged transactions, and the second term's survivor has a few
+ * acknowledged ones. The later term must win despite having fewer transactions.
  */
 export const longTailOfAnOldTerm: Scenario = (options) => {
   const { sim, leader, followers } = healthyCluster(options);
@@ -213,7 +211,7 @@ export const longTailOfAnOldTerm: Scenario = (options) => {
   sim.runUntil("it acknowledges", 1_000, () => sim.clients.ok >= ok + 3);
   pauseWrites(sim);
   const third = followers.find((one) => one !== second);
-  // The first leader may ask, the other's own candidacy is lost: only its vote is looked at.
+  // Drop the third member's own vote requests, so that only its vote for the first leader is tested.
   sim.carry = ({ type }, from) =>
     from === third && (type === "vote" || type === "preVote") ? LOST : undefined;
   second?.killPod(12_000);
@@ -223,8 +221,8 @@ export const longTailOfAnOldTerm: Scenario = (options) => {
 };
 
 /**
- * A follower hears no heartbeats, the other does. Should it be elected, the leader does not learn of it at
- * once.
+ * Only one of the two followers receives heartbeats. If the other is elected, the leader does not learn of it
+ * immediately.
  */
 export const standsAgainstALivingLeader: Scenario = (options) => {
   const { sim, leader, f1: candidate, f2: voter } = healthyCluster(options);
@@ -241,8 +239,8 @@ export const standsAgainstALivingLeader: Scenario = (options) => {
 };
 
 /**
- * The only other holder of an acknowledged commit is being rebuilt and dies amid it; the one that lacks it
- * stands.
+ * The only replica with an acknowledged commit dies during a rebuild, and the replica without it becomes a
+ * candidate.
  */
 export const halfAClone: Scenario = (options) => {
   const { sim, leader, f1: holder, f2: behind } = healthyCluster(options);
@@ -253,13 +251,16 @@ export const halfAClone: Scenario = (options) => {
   sim.runUntil("its data is gone", 2_000, () => holder.mysqld.volume.broken);
   holder.killPod(100);
   leader.killPod(6_000);
-  sim.run(100); // What was on the wire is lost.
+  sim.run(100); // Data in transit is lost.
   sim.network.heal();
   sim.run(5_000);
   healAndSettle(sim);
 };
 
-/** The spec allows longer silences. The leader hears of it first, and is cut off before its followers do. */
+/**
+ * The election timeout is increased. The leader receives the change and is partitioned before its followers
+ * receive it.
+ */
 export const isPatientBeforeTheOthers: Scenario = (options) => {
   const { sim, leader } = healthyCluster(options);
   sim.wantedTuning = sim.tuningFor(4_000);
