@@ -42,8 +42,8 @@ function stopsForTheSuccessor(state: State, event: Event): readonly [State, Even
 
 export const ofHandOvers = [
   {
-    name: "trustsTheVote",
-    breaks: "I11: an OK without the successor",
+    name: "ignoresVoteCondition",
+    breaks: "I11: the switchover target is missing an acknowledged commit",
     scenario: scenarios.successorIsBehind,
     options: { core: before(trustsTheVote) },
   },
@@ -54,13 +54,13 @@ export const ofHandOvers = [
     options: { bugs: new Set(["turnsWithMore"] as const) },
   },
   {
-    name: "callsNobodyBack",
+    name: "neverRevertsRepointing",
     breaks: "transfer: all commits hang",
     scenario: scenarios.successorDiesWhenTheOtherHasTurned,
     options: { core: callsNobodyBack },
   },
   {
-    name: "notesTheTermItKnows",
+    name: "recordsStaleReceivedTerm",
     breaks: "I1",
     scenario: scenarios.turnedAndLosesPower,
     options: { core: notesTheTermItKnows },
@@ -72,7 +72,7 @@ export const ofHandOvers = [
     options: { core: before(overlooksTheBarrier) },
   },
   {
-    name: "stopsForTheSuccessor",
+    name: "reconnectsAfterSwitchover",
     breaks: "transfer: writers wait for a new connection",
     scenario: scenarios.turnsAndStays,
     options: { core: before(stopsForTheSuccessor) },

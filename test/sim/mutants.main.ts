@@ -8,7 +8,7 @@ for (const mutant of mutants) {
   const found = noticed(mutant);
   const how = mutant.scenario === undefined ? "schedule" : `scenario ${mutant.scenario.name}, seed`;
   console.log(
-    `${mutant.name}: ${found === undefined ? "NOT SEEN" : `${how} ${found.seed}: ${found.failure.slice(0, 140)}`}`,
+    `${mutant.name}: ${found === undefined ? "NOT DETECTED" : `${how} ${found.seed}: ${found.failure.slice(0, 140)}`}`,
   );
   if (found !== undefined) caught++;
 }

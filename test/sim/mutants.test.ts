@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { mutants, noticed, runScenario, SEEDS_PER_SCENARIO } from "./mutants";
 
 test.each(mutants)("the simulation detects the mutant $name ($breaks)", { timeout: 60_000 }, (mutant) => {
-  expect(noticed(mutant), "not noticed").toBeDefined();
+  expect(noticed(mutant), "the mutant was not detected").toBeDefined();
 });
 
 describe("the real Raft core passes the mutants' scenarios", () => {

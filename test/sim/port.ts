@@ -108,7 +108,7 @@ export class Port {
     this.running.set(laneOf(job.verb.verb), job);
     const { failsAfterMs, hangs } = this.host.fateOf(job.verb.verb);
     job.hangs = hangs;
-    if (failsAfterMs !== undefined) this.host.after(failsAfterMs, () => this.fail(job, "by schedule"));
+    if (failsAfterMs !== undefined) this.host.after(failsAfterMs, () => this.fail(job, "injected failure"));
     this.host.after(0, () => this.advance(job));
   }
 

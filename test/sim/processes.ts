@@ -54,7 +54,7 @@ export async function runMany({ from, count, workers, stop, duty, say, progress 
     const { schedules, acknowledged, failures } = tally;
     const rate = (schedules / seconds()).toFixed(0);
     progress?.(
-      `${schedules} of ${count} schedules, ${rate} a second, ${acknowledged} commits, ${failures.length} failed`,
+      `${schedules} of ${count} schedules, ${rate} per second, ${acknowledged} commits, ${failures.length} failed`,
     );
   }, PROGRESS_MS);
   const processes = Array.from({ length: workers }, () => fork(script, [], { execPath: NODE, execArgv: [] }));
@@ -90,7 +90,7 @@ function work(
       feed();
     });
     child.on("exit", (code, signal) =>
-      reject(new Error(`a process of the simulation ended: ${code ?? signal}`)),
+      reject(new Error(`a simulation worker exited unexpectedly: ${code ?? signal}`)),
     );
     child.on("error", reject);
     feed();

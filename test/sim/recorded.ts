@@ -14,6 +14,6 @@ export async function recorded(run: (from: number) => Promise<Outcome>): Promise
   const outcome = await run(begun.from);
   const after = record(ledger, begun, outcome);
   writeFileSync(LEDGER, `${JSON.stringify(after, null, 2)}\n`);
-  console.log(`docs/figures/simulation.json: ${after.total.schedules} schedules in all`);
+  console.log(`docs/figures/simulation.json: ${after.total.schedules} schedules in total`);
   return outcome;
 }

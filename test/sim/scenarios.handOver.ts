@@ -32,7 +32,7 @@ function leaveBehind(sim: Simulation, leader: Member, successor: Member): void {
   carryApart(sim);
   sim.network.block(leader.name, successor.name);
   const { ok } = sim.clients;
-  sim.runUntil("commits that it lacks", 1_000, () => sim.clients.ok >= ok + 3);
+  sim.runUntil("the switchover target falls behind", 1_000, () => sim.clients.ok >= ok + 3);
 }
 
 /** A switchover takes one election, during which the repointed replica stays connected. */
@@ -42,7 +42,7 @@ export const turnsAndStays: Scenario = (options) => {
   carryApart(sim);
   sim.run(300);
   ask(leader, successor);
-  sim.runUntil("the other turns", 500, () => sourceOf(other) === successor.name);
+  sim.runUntil("the other replica repoints to the target", 500, () => sourceOf(other) === successor.name);
   const { receiver } = other.mysqld;
   sim.runUntil("another opens", 1_000, newLeader(sim, leader));
   sim.run(300);
@@ -57,7 +57,9 @@ export const successorIsBehind: Scenario = (options) => {
   leaveBehind(sim, leader, successor);
   ask(leader, successor);
   if (sim.reaches(600, () => sourceOf(other) === successor.name))
-    throw new Error("I9: the other would acknowledge for a successor that lacks what it has");
+    throw new Error(
+      "I9: a replica repointed to a switchover target that is missing some of its transactions",
+    );
   sim.runUntil("another opens", 5_000, newLeader(sim, leader));
   healAndSettle(sim);
 };
@@ -72,7 +74,7 @@ export const successorDiesWhenTheOtherHasTurned: Scenario = (options) => {
   };
   ask(leader, successor);
   if (!sim.reaches(2_500, () => sim.openLeader() === other))
-    throw new Error(`transfer: writers wait on; ${sim.describe()}`);
+    throw new Error(`transfer: writers are still blocked; ${sim.describe()}`);
   healAndSettle(sim);
 };
 
@@ -90,7 +92,7 @@ function acknowledgesUnaware(options: Parameters<Scenario>[0]) {
   ask(leader, successor);
   sim.runUntil("another opens", 2_000, newLeader(sim, leader));
   const { ok } = sim.clients;
-  sim.runUntil("commits", 400, () => sim.clients.ok >= ok + 3);
+  sim.runUntil("the new leader acknowledges commits", 400, () => sim.clients.ok >= ok + 3);
   return { sim, leader, successor, other, earlier };
 }
 
@@ -115,5 +117,5 @@ export const turnedAndCalledBackLate: Scenario = (options) => {
   if (earlier) other.receive({ ...earlier, round: Number.MAX_SAFE_INTEGER });
   sim.run(100);
   healAndSettle(sim);
-  if (other.mysqld.volume.uuid !== uuid) throw new Error("transfer: data that were right were replaced");
+  if (other.mysqld.volume.uuid !== uuid) throw new Error("transfer: a replica with valid data was cloned");
 };

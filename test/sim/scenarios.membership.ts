@@ -64,7 +64,8 @@ export const theWitnessKnowsBetter: Scenario = (options) => {
   const { sim, leader, followers } = healthyCluster({ ...options, shape: { voters: 2, witness: true } });
   const other = followers.find(({ dataless }) => !dataless);
   const witness = followers.find(({ dataless }) => dataless);
-  if (other === undefined || witness === undefined) throw new Error("not two and a witness");
+  if (other === undefined || witness === undefined)
+    throw new Error("the scenario requires two instances and a witness");
   cutOff(sim, other, leader, witness);
   sim.runUntil("one and the witness are left", 8_000, () => votersOf(sim).length === 2);
   const { ok } = sim.clients;
@@ -88,7 +89,7 @@ export const leaversWerePatient: Scenario = (options) => {
   sim.wantedTuning = sim.tuning;
   for (const { name } of leaving) sim.controller.drop(name);
   leader.postIntent();
-  sim.runUntil("three are left", 8_000, () => votersOf(sim).length === 3);
+  sim.runUntil("three voters remain", 8_000, () => votersOf(sim).length === 3);
   cutOff(sim, leader, ...followers);
   sim.run(4_000);
   healAndSettle(sim);
@@ -106,9 +107,9 @@ export const theLostComeBack: Scenario = (options) => {
   const to = sim.random.uuid();
   sim.run(3_000);
   survivor.post({ type: "recover", clusterId: to });
-  sim.runUntil("it goes on alone", 3_000, () => survivor.mysqld.openForWrites);
+  sim.runUntil("the survivor becomes writable", 3_000, () => survivor.mysqld.openForWrites);
   const { ok } = sim.clients;
-  sim.runUntil("it writes", 2_000, () => sim.clients.ok > ok + 3);
+  sim.runUntil("the survivor acknowledges commits", 2_000, () => sim.clients.ok > ok + 3);
   for (const one of lost) cutOff(sim, survivor, one);
   sim.run(9_000);
   healAndSettle(sim);
@@ -129,13 +130,13 @@ export const itsAgentIsDeadForLong: Scenario = (options) => {
   leaving.killAgent(12_000);
   leaving.deleteNever = true;
   sim.controller.drop(leaving.name);
-  sim.runUntil("it has left", 5_000, () => votersOf(sim).length === 3 && versionOf(sim) >= 3);
+  sim.runUntil("the voter is removed", 5_000, () => votersOf(sim).length === 3 && versionOf(sim) >= 3);
   sim.run(300);
   leader.post({ type: "transfer", to: next.name, reason: "asked for" });
   sim.runUntil("another leads", 5_000, newLeader(sim, leader));
   sim.run(600);
   next.post({ type: "transfer", to: leader.name, reason: "asked for" });
-  sim.runUntil("it leads again", 5_000, () => sim.openLeader() === leader);
+  sim.runUntil("the original leader is re-elected", 5_000, () => sim.openLeader() === leader);
   sim.run(1_500);
   leaving.deleteNever = false;
   healAndSettle(sim);

@@ -58,7 +58,7 @@ export const backlogAtTheLeadersEnd: Scenario = (options) => {
   for (const { mysqld } of followers) mysqld.applier = false;
   const { ok } = sim.clients;
   for (let n = 0; n < 40; n++) sim.clients.write(leader, () => undefined);
-  sim.runUntil("all are acknowledged", 1_000, () => sim.clients.ok >= ok + 40);
+  sim.runUntil("all commits are acknowledged", 1_000, () => sim.clients.ok >= ok + 40);
   leader.killPod(2_000);
   sim.runUntil("another opens", 5_000, newLeader(sim, leader));
   healAndSettle(sim);
@@ -75,7 +75,7 @@ export const turnsWithABacklog: Scenario = (options) => {
   f1.mysqld.applier = false;
   const { ok } = sim.clients;
   for (let n = 0; n < 10; n++) sim.clients.write(leader, () => undefined);
-  sim.runUntil("one acknowledges", 1_000, () => sim.clients.ok >= ok + 10);
+  sim.runUntil("one replica acknowledges the commits", 1_000, () => sim.clients.ok >= ok + 10);
   sim.began = (member, verb) => {
     if (member !== f1 || verb !== "follow") return;
     sim.began = undefined;
@@ -99,7 +99,7 @@ export const handOverToOneThatLacksTheLast: Scenario = (options) => {
   sim.network.block(leader.name, target.name);
   const { ok } = sim.clients;
   sim.clients.write(leader, () => undefined);
-  sim.runUntil("the other acknowledges", 200, () => sim.clients.ok > ok);
+  sim.runUntil("the other replica acknowledges the commit", 200, () => sim.clients.ok > ok);
   sim.network.heal();
   const health =
     leader.agent?.state.role.role === "leader" &&
@@ -109,7 +109,9 @@ export const handOverToOneThatLacksTheLast: Scenario = (options) => {
   sim.runUntil("another opens", 5_000, newLeader(sim, leader));
   const { member, term: won } = sim.judge.newest;
   if (member !== target.name || won !== term + 1)
-    throw new Error(`transfer: to ${target.name} in term ${term + 1}; it is ${member} in term ${won}`);
+    throw new Error(
+      `transfer: expected ${target.name} to win term ${term + 1}, but ${member} won term ${won}`,
+    );
   healAndSettle(sim);
 };
 
@@ -120,7 +122,7 @@ export const handOverToOneThatLacksTheLast: Scenario = (options) => {
 export const cutAndLeadAgain: Scenario = (options) => {
   const { sim, leader, followers, f1: holder } = healthyCluster({ ...options, members: 5 });
   for (const { name } of followers) if (name !== holder.name) sim.network.block(leader.name, name);
-  sim.runUntil("a tail that one other has", 400, () => leader.mysqld.waiting >= 2);
+  sim.runUntil("unacknowledged commits reach only one replica", 400, () => leader.mysqld.waiting >= 2);
   sim.run(20);
   leader.killMysqld("scenario");
   holder.killPod(9_000);
@@ -208,7 +210,7 @@ export const longTailOfAnOldTerm: Scenario = (options) => {
   sim.runUntil("another opens", 5_000, newLeader(sim, leader));
   const second = sim.openLeader();
   const { ok } = sim.clients;
-  sim.runUntil("it acknowledges", 1_000, () => sim.clients.ok >= ok + 3);
+  sim.runUntil("the second leader acknowledges commits", 1_000, () => sim.clients.ok >= ok + 3);
   pauseWrites(sim);
   const third = followers.find((one) => one !== second);
   // Drop the third member's own vote requests, so that only its vote for the first leader is tested.
@@ -246,7 +248,7 @@ export const halfAClone: Scenario = (options) => {
   const { sim, leader, f1: holder, f2: behind } = healthyCluster(options);
   sim.network.block(leader.name, behind.name);
   const { ok } = sim.clients;
-  sim.runUntil("commits it lacks", 1_000, () => sim.clients.ok >= ok + 3);
+  sim.runUntil("one replica falls behind", 1_000, () => sim.clients.ok >= ok + 3);
   holder.post({ type: "rebuild" });
   sim.runUntil("its data is gone", 2_000, () => holder.mysqld.volume.broken);
   holder.killPod(100);
