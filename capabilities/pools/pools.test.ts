@@ -28,7 +28,7 @@ const poolOf = (played: PlayedCluster) => played.cluster().spec.readReplicas?.[0
 const readPool = (played: PlayedCluster, name = "shop-eu") =>
   played.kube.find<ReadPool>(`${MYSQLREADPOOL_KIND} retail/${name}`);
 
-test("an autoscaler's number becomes the pool's, and the object says how many there are", async () => {
+test("applies the size of a MySQLReadPool to its pool and reports the status", async () => {
   const { played, book, woken } = await pooled();
   played.kube.put(scaled(3));
   book.note(scaled(3));
@@ -43,7 +43,7 @@ test("an autoscaler's number becomes the pool's, and the object says how many th
   });
 });
 
-test("an edit that lost the number removes nobody", async () => {
+test("removes no instances when an edit of the cluster omits the pool's size", async () => {
   const { played, book } = await pooled();
   played.kube.put(scaled(2));
   book.note(scaled(2));
@@ -56,7 +56,7 @@ test("an edit that lost the number removes nobody", async () => {
   expect(played.deleted("StatefulSet")).toEqual([]);
 });
 
-test("a deleted object changes nothing, though no watch has told it", async () => {
+test("ignores a deleted MySQLReadPool that is still cached", async () => {
   const { played, book } = await pooled();
   book.note(scaled(3));
   await played.run();
@@ -64,7 +64,7 @@ test("a deleted object changes nothing, though no watch has told it", async () =
   expect(book.of("retail/shop")).toEqual([]);
 });
 
-test("of two objects about one pool the older one counts, and the other says so", async () => {
+test("uses the older of two MySQLReadPools for one pool, and reports the conflict on the other", async () => {
   const { played, book } = await pooled();
   const second = scaled(5, { name: "other", uid: "2", creationTimestamp: "2026-11-02T00:00:00Z" });
   for (const one of [scaled(2, { creationTimestamp: "2026-11-01T00:00:00Z" }), second]) {

@@ -1,4 +1,4 @@
-/** Gives each pool the size that its MySQLReadPool asks for, and tells that how large it is. */
+/** Applies each MySQLReadPool's size to the cluster's spec, and updates its status. */
 import { isDeepStrictEqual } from "node:util";
 import { refOf } from "../../kube/objects";
 import { rfc3339 } from "../../kube/time";
@@ -12,7 +12,7 @@ export async function reconcilePools(context: Context, book: PoolBook): Promise<
   const noted = book.of(`${namespace}/${name}`);
   if (noted.length === 0) return {};
   const isDue = sized(cluster.spec.readReplicas, noted) !== undefined;
-  // What a watch said some time ago changes nothing: it may have been deleted since.
+  // The spec is never changed from cached data, because the object may have been deleted since.
   const pools = isDue ? await readAgain(context, book, noted) : noted;
   const readReplicas = sized(cluster.spec.readReplicas, pools);
   if (readReplicas) {
@@ -35,7 +35,7 @@ async function readAgain({ kube }: Context, book: PoolBook, noted: readonly Read
   ) as ReadPool[];
 }
 
-/** By pool of the spec; one that is new has none yet. */
+/** Counts the pods of each pool in the spec. */
 function thereIn({ cluster, observed }: Context): Parameters<typeof statusOf>[1]["there"] {
   const of = (pool: string) =>
     (observed.instances ?? []).filter(({ group, pod }) => group === pool && pod !== undefined);

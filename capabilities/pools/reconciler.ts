@@ -1,11 +1,11 @@
-/** Pools of read replicas whose size is an object of its own, for autoscalers (docs/adr/0027). */
+/** A MySQLReadPool holds a read replica pool's size in a separate object, for autoscalers (docs/adr/0027). */
 import { MYSQLREADPOOL_KIND } from "../../api/kinds/mysqlreadpool";
 import { API_VERSION } from "../../api/kinds/names";
 import type { Reconciler } from "../run/reconciler";
 import type { PoolBook } from "./book";
 import { reconcilePools } from "./reconcile";
 
-/** Comes before what removes instances: a spec that lost the size for a moment must cost none. */
+/** Runs before scale-in, so that a spec that briefly lacks the size removes no instances. */
 export const createReadPoolReconciler = (book: PoolBook): Reconciler => ({
   name: "pools",
   rights: [

@@ -1,34 +1,33 @@
 /**
- * Which instance is preferred as primary (`overrides[].weight`): when another leads, and all have been well
- * for a while, leadership is handed back. A switchover that a person has asked for stands, and a primary that
- * was lost a moment ago is not trusted again at once. Pure.
+ * Decides when to switch back to the preferred primary (`overrides[].weight`). All voters must have been
+ * healthy for a while, and the wait is longer if the preferred instance recently failed as the primary.
  */
 import type { FailoverRecord } from "../../api/wire/memberStatus";
 
-/** Long enough for a pod that crashes again and again to show it. */
+/** Long enough for a crash loop to become visible. */
 const SETTLED_MS = 600_000;
-/** After it was lost while it led: at most one hand-back in this time. */
+/** Applies after the preferred instance failed as the primary, which limits failbacks to one per hour. */
 const DISTRUSTED_MS = 3_600_000;
-/** With weight 0 it leads only because nobody else could. */
+/** An instance with weight 0 is the primary only as a last resort. */
 const UNWANTED_MS = 60_000;
 
 export interface Voter {
   readonly name: string;
   readonly weight: number;
-  /** Why it cannot lead now, as the end of a sentence; undefined = it can. */
+  /** The instance's health problem, if any. */
   readonly lacks: string | undefined;
-  /** Since when its pod is Ready without a break, ms since 1970; undefined = it is not. */
+  /** When the pod last became Ready, in Unix ms. Undefined if it is not Ready. */
   readonly readySinceMs: number | undefined;
 }
 
 export interface PreferenceInput {
-  /** Instances with data and a vote. */
+  /** The voters, excluding the witness. */
   readonly voters: readonly Voter[];
-  /** Open for writes. */
+  /** The writable primary. */
   readonly leader: string | undefined;
-  /** How it came to power. */
+  /** The failover or switchover that elected the primary. */
   readonly last: Pick<FailoverRecord, "at" | "from" | "reason"> | undefined;
-  /** What else is done with the cluster, as the end of a sentence "waits for". */
+  /** A `waitsFor` phrase for other work on the cluster. */
   readonly busy: string | undefined;
   readonly nowMs: number;
 }
@@ -38,7 +37,7 @@ export type PreferenceStep =
   | { readonly do: "wait"; readonly to: string; readonly waitsFor: string; readonly againMs?: number }
   | { readonly do: "handOver"; readonly to: string };
 
-/** Among equals who leads already, so that equal weights move nobody. */
+/** Returns undefined if the current primary has the highest weight, so that a tie causes no switchover. */
 export function preferredOf(voters: readonly Voter[], leader: string): Voter | undefined {
   const most = Math.max(...voters.map(({ weight }) => weight));
   const heaviest = voters.filter(({ weight }) => weight === most);

@@ -49,7 +49,7 @@ test.each<[what: string, input: Partial<PreferenceInput>, step: PreferenceStep]>
     { voters: [voter("a", 50), voter("b", 0)], last: came(2, "stalled", "c") },
     handOver,
   ],
-])("%s", (_, input, step) => {
+])("preferred primary: %s", (_, input, step) => {
   const usual = { voters: [A, B, C], leader: "b", last: came(80, "transfer"), busy: undefined, nowMs: NOON };
   expect(decidePreference({ ...usual, ...input })).toEqual(step);
 });
@@ -69,7 +69,7 @@ async function ledByAnother(): Promise<PlayedCluster> {
   return played;
 }
 
-test("leadership goes back to the heaviest when all have been well", async () => {
+test("switches over to the instance with the highest weight after the stability period", async () => {
   const played = await ledByAnother();
   await played.run();
   expect(transfers(played)).toEqual(["transfer shop-0"]);
@@ -78,7 +78,7 @@ test("leadership goes back to the heaviest when all have been well", async () =>
   ]);
 });
 
-test("not after a switchover that a person has asked for", async () => {
+test("does not reverse a switchover that a user requested", async () => {
   const played = await ledByAnother();
   const { term = 0 } = played.agents.members.get("shop-0") ?? {};
   played.kube.put({

@@ -1,4 +1,4 @@
-/** Hands leadership back to the instance that is preferred. */
+/** Switches over to the preferred primary. */
 import { membersOf, VOTERS } from "../../api/kinds/members";
 import { MYSQLOPERATION_KIND, type MySQLOperation } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
@@ -13,7 +13,7 @@ import { pendingEffect } from "../run/pendingEffects";
 import { scaling } from "../run/status/scaling";
 import { decidePreference, type Voter } from "./decide";
 
-/** Comes after the rollout: who is restarted next hands over for that. */
+/** Runs after the rollout reconciler, whose own switchovers take precedence. */
 export async function reconcilePreference(context: Context): Promise<Partial<Observed>> {
   const { members, now } = context;
   const { leader } = members;
@@ -28,7 +28,7 @@ export async function reconcilePreference(context: Context): Promise<Partial<Obs
   if (step.do === "nothing") return {};
   const { to } = step;
   if (step.do === "wait") return { preference: without(step) };
-  // A person's act stands until the next failover. It costs a request, so it comes last.
+  // A user's switchover holds until the next failover. This check needs an API request, so it comes last.
   const asked = await switchoverBefore(context, leader);
   if (asked !== undefined) return {};
   const refusal = await handOver(context, to);
@@ -46,7 +46,7 @@ const votersIn = ({ cluster, members }: Context): readonly Voter[] =>
     return [{ name, weight: weightOf(cluster.spec, ordinal), lacks: members.lacks(one), readySinceMs }];
   });
 
-/** What a hand-over would come on top of. */
+/** Returns a `waitsFor` phrase for work that a switchover must not overlap with. */
 function busyWith(context: Context): string | undefined {
   const { cluster, observed, now } = context;
   const { maintenance } = cluster.spec;
@@ -59,7 +59,7 @@ function busyWith(context: Context): string | undefined {
   return scaling(context) ?? pendingEffect(context) ?? (isClosed ? "a maintenance window" : undefined);
 }
 
-/** The switchover by which this leader came to power, where a person has asked for it. */
+/** Returns the name of the MySQLOperation that made this member the primary, if any. */
 async function switchoverBefore(
   { kube, namespace, name }: Context,
   leader: NonNullable<Context["members"]["leader"]>,
@@ -75,7 +75,7 @@ async function switchoverBefore(
   )?.metadata.name;
 }
 
-/** @returns why not */
+/** Returns a `waitsFor` phrase if the switchover did not start. */
 async function handOver(context: Context, to: string): Promise<string | undefined> {
   const { credentials, instances = [] } = context.observed;
   const from = instances.find(({ name }) => name === context.members.leader?.name);

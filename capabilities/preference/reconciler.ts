@@ -1,4 +1,3 @@
-/** The instance that is preferred as primary. */
 import { MYSQLOPERATION_KIND } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
 import type { Reconciler } from "../run/reconciler";

@@ -35,7 +35,7 @@ function scene() {
   return { kube, maps, names, later };
 }
 
-test("the programs are there before the object whose pods run them", async () => {
+test("creates the package ConfigMaps before the workload that needs them", async () => {
   const { kube, maps, names } = scene();
   kube.refused.add("StatefulSet retail/shop-0");
   await expect(maps.door().apply(set(agent))).rejects.toThrow("refused by the test");
@@ -45,14 +45,14 @@ test("the programs are there before the object whose pods run them", async () =>
   ]);
 });
 
-test("a refusal is told to whoever applies: no pod is made that would wait for ever", async () => {
+test("does not apply a workload whose package ConfigMap is rejected", async () => {
   const { kube, maps } = scene();
   kube.create = () => Promise.reject(new Error("exceeded quota"));
   await expect(maps.door().apply(set(agent))).rejects.toThrow("exceeded quota");
   expect(kube.all("StatefulSet")).toEqual([]);
 });
 
-test("what has no programs of ours passes without a question", async () => {
+test("makes no extra request for an object that needs no package", async () => {
   const { kube, maps, names } = scene();
   kube.list = () => Promise.reject(new Error("asked"));
   await maps
@@ -61,7 +61,7 @@ test("what has no programs of ours passes without a question", async () => {
   expect(names()).toEqual([]);
 });
 
-test("those of a former release stay while a template or a pod names them", async () => {
+test("keeps an earlier release's packages until no template or pod refers to them", async () => {
   const { kube, maps, names, later } = scene();
   const old = { name: mapOf(former), namespace: "retail", labels: { "porpoise.dev/package": "agent" } };
   kube.put({ apiVersion: "v1", kind: "ConfigMap", metadata: old });
@@ -78,7 +78,7 @@ test("those of a former release stay while a template or a pod names them", asyn
   expect(names()).toEqual([]);
 });
 
-test("one that somebody deleted comes back for the pod that waits for it", async () => {
+test("recreates a deleted package ConfigMap for a pending pod", async () => {
   const { kube, maps, names, later } = scene();
   await maps.door().apply(set(agent));
   kube.objects.delete(`ConfigMap retail/${mapOf(agent)}`);

@@ -1,6 +1,7 @@
 /**
- * The ConfigMaps with our programs, in the namespaces of clusters: there before anything is applied whose
- * pods need them, since pods start while the controller is away; gone when nothing names them any more.
+ * Manages the ConfigMaps that hold Porpoise's code in each cluster's namespace. They are created before any
+ * workload that needs them, because pods can start while the controller is down, and deleted once nothing
+ * refers to them.
  */
 import type { V1PodSpec } from "@kubernetes/client-node";
 import { LABEL } from "../../api/kinds/labels";
@@ -10,17 +11,16 @@ import type { KubeObject } from "../../kube/objects";
 import type { Kube } from "../../kube/port";
 import { wrapKube } from "../../kube/wrap";
 
-/** Between two looks at what pods wait for: their namespace may have been deleted and made again. */
+/** How often pending pods are checked for missing ConfigMaps, as after their namespace was recreated. */
 export const LOOK_MS = 30_000;
-/** So long a map that was seen is taken to be there still. */
+/** How long a ConfigMap is assumed to exist after it was last seen. */
 export const KNOWN_MS = 300_000;
-/** Between two looks at what nobody names any more: for that all templates and pods are read. */
+/** Pruning is infrequent, because it reads all workloads and pods. */
 const TIDY_MS = 3_600_000;
-/** So long after it was made or asked for it is left alone: what is to name it may still be on its way. */
+/** A recently created or requested ConfigMap is not pruned, because its workload may not exist yet. */
 const SPARED_MS = 600_000;
 
 const CONFIG_MAP = { apiVersion: "v1", kind: "ConfigMap" } as const;
-/** Who has a template of pods, or is one. */
 const OWNERS = [
   { apiVersion: "apps/v1", kind: "StatefulSet" },
   { apiVersion: "apps/v1", kind: "Deployment" },
@@ -41,14 +41,14 @@ export const PACKAGE_RIGHTS: readonly Right[] = [
 
 export interface PackageSource {
   readonly packages: readonly ProgramPackage[];
-  /** The file that an installation brought. */
+  /** Reads a package file of the installation. */
   read(file: string): Buffer;
   nowMs(): number;
 }
 
 export class PackageMaps {
   private readonly pieces: ReadonlyMap<string, PackagePiece>;
-  /** "namespace/name" → when it was last seen or made. */
+  /** Keyed by "namespace/name". */
   private readonly known = new Map<string, number>();
   private tidiedMs: number;
 
@@ -60,7 +60,7 @@ export class PackageMaps {
     this.pieces = new Map(source.packages.flatMap(piecesOf).map((piece) => [piece.configMap, piece]));
   }
 
-  /** The API server; nothing passes whose pods would wait for programs. */
+  /** Returns a client that creates a workload's ConfigMaps before it writes the workload. */
   door(): Kube {
     const { kube } = this;
     return wrapKube(kube, {
@@ -75,7 +75,7 @@ export class PackageMaps {
     });
   }
 
-  /** @throws KubeError when the API server refuses one: a quota, a right */
+  /** Throws a KubeError if a ConfigMap is rejected, for example by a quota or RBAC. */
   private async provideFor(object: KubeObject): Promise<void> {
     const { namespace = "" } = object.metadata;
     const wanted = namedBy(object).filter((name) => this.pieces.has(name));
@@ -102,7 +102,7 @@ export class PackageMaps {
     return new Set(maps.map(({ metadata }) => metadata.name));
   }
 
-  /** Brings back what a pod waits for, and deletes what nobody names. */
+  /** Recreates the ConfigMaps that pending pods need, and prunes unused ones. */
   async look(): Promise<void> {
     await this.restore();
     const nowMs = this.source.nowMs();
@@ -136,7 +136,7 @@ export class PackageMaps {
     return new Set(lists.flat().flatMap(namedBy));
   }
 
-  /** Somebody has deleted one that is in use: the next pod waits for it. */
+  /** If a ConfigMap in use was deleted, the next pod that needs it stays Pending. */
   private async restore(): Promise<void> {
     const fields = { "status.phase": "Pending" };
     const waiting = await this.kube.list({
@@ -156,7 +156,7 @@ interface WithPods extends KubeObject {
   readonly spec?: V1PodSpec & { readonly template?: { readonly spec?: V1PodSpec } };
 }
 
-/** ConfigMaps that the pods of an object have in one folder, as programs are. */
+/** Packages are always mounted through projected volumes. */
 function namedBy(object: KubeObject): readonly string[] {
   const { spec } = object as WithPods;
   const volumes = (spec?.template?.spec ?? spec)?.volumes ?? [];

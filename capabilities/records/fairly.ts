@@ -1,13 +1,7 @@
-/**
- * What is done for all namespaces is done in turns: who has thousands of objects is no more in the way than
- * who has one. Pure.
- */
+/** Shares work fairly, so that a namespace with thousands of objects does not delay the others. */
 import type { KubeObject } from "../../kube/objects";
 
-/**
- * At most `limit` of the objects: one of each namespace, then the next of each, each namespace's in their
- * order.
- */
+/** Returns at most `limit` objects, preserving the order within each namespace. */
 export function fairly<T extends Pick<KubeObject, "metadata">>(objects: readonly T[], limit: number): T[] {
   const byNamespace = new Map<string, T[]>();
   for (const object of objects) {

@@ -1,7 +1,6 @@
 /**
- * Objects that are about a cluster and say themselves what became of them: all our kinds but MySQLCluster.
- * What is the same for all of them is in this folder; a feature describes its kind with this, and does the
- * rest.
+ * A record is a custom resource that refers to a cluster and reports its own outcome. This folder has the
+ * logic that all such kinds share, and each capability describes its kind with a `RecordKindDefinition`.
  */
 import type { ApiObject, ClusterRef } from "../../api/kinds/object";
 
@@ -9,15 +8,12 @@ export type RecordObject = ApiObject<string, ClusterRef, { readonly phase?: stri
 
 export interface RecordKind<R extends RecordObject> {
   readonly kind: string;
-  /** Nothing more will be done with it. */
+  /** The record has reached a terminal phase. */
   isEnded(record: R): boolean;
-  /** Whether its time is over: then it is deleted. Absent = it stays until somebody deletes it. */
+  /** Expired records are deleted. By default, records never expire. */
   isExpired?(record: R, now: Date): boolean;
-  /**
-   * Deleted, and something is to be tidied up first: until then it is as good as open. Absent = nothing ever
-   * is.
-   */
+  /** A deleted record that still needs cleanup is treated as open. By default, none does. */
   isHeld?(record: R): boolean;
-  /** What is kept of it while it is only counted. */
+  /** Reduces an object to the fields that are needed to track it. */
   trim(object: object): object;
 }

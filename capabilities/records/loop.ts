@@ -1,7 +1,6 @@
 /**
- * Looks after the objects of one kind one by one, whatever their cluster does: it may be paused, or gone. A
- * watch says which object has something to do; a sweep says it of all, for watches are never trusted and time
- * passes without an event.
+ * Reconciles the objects of one kind independently of their cluster, which may be paused or deleted. A watch
+ * triggers individual objects. A periodic resync covers missed events and work that becomes due with time.
  */
 import { API_VERSION } from "../../api/kinds/names";
 import { isAbsentKind, isRefusal } from "../../kube/errors";
@@ -11,16 +10,16 @@ import type { Kube } from "../../kube/port";
 import { WorkQueue, type RunResult } from "../run/queue";
 import { errorText } from "../../api/kinds/errorText";
 
-/** What fails comes again after 5 s, then later and later, at most 10 min. */
+/** Failures are retried with a backoff from 5 s to 10 min. */
 const QUEUE = { parallel: 4, ofNamespace: 2, baseMs: 5_000, maxMs: 600_000 } as const;
 
 export interface LoopKind<O extends KubeObject> {
   readonly kind: string;
-  /** What is kept of an object: enough to see whether it is due. */
+  /** Reduces an object to the fields that `isDue` needs. */
   trim(object: KubeObject): KubeObject;
-  /** Whether there is something to do with it now. */
+  /** Checks whether the object needs to be reconciled now. */
   isDue(object: O, now: Date): boolean;
-  /** Does what there is to do, which may be nothing. @returns when to come again, where it is not done yet */
+  /** Reconciles the object, which may no longer be due. Returns when to requeue it, if work remains. */
   run(object: O, now: Date): Promise<RunResult | undefined>;
 }
 
@@ -42,23 +41,23 @@ export class ObjectLoop<O extends KubeObject> {
     this.queue = new WorkQueue({ run: (key) => this.look(key), failed }, QUEUE);
   }
 
-  /** A watch brought it, or a list. */
+  /** Called for each object from a watch or a list. */
   note(object: KubeObject): void {
     if (this.kind.isDue(object as O, this.ports.now())) this.add(object);
   }
 
-  /** Looks at it soon, due or not. */
+  /** Enqueues the object even if it is not due. */
   add({ metadata }: KubeObject): void {
     this.queue.add(`${metadata.namespace ?? ""}/${metadata.name}`);
   }
 
-  /** All there are. @returns them */
+  /** Lists all objects, enqueues those that are due, and returns all of them. */
   async sweep(): Promise<readonly O[]> {
     const { kind, trim } = this.kind;
     const all = await this.ports.kube
       .list<O>({ apiVersion: API_VERSION, kind, trim })
       .catch((error: unknown) => {
-        // An installation of a release that did not know the kind: everything else goes on.
+        // The CRD or its permissions may be missing in an installation from an earlier release.
         if (isAbsentKind(error) || isRefusal(error)) return [];
         throw error;
       });
@@ -66,7 +65,7 @@ export class ObjectLoop<O extends KubeObject> {
     return all;
   }
 
-  /** One look at one object, as it is stored now. */
+  /** Reads the object from the API server and reconciles it once. */
   async look(key: string): Promise<RunResult | undefined> {
     const { kube, now } = this.ports;
     const [namespace = "", name = ""] = key.split("/");

@@ -1,7 +1,7 @@
 /**
- * Records about a cluster of another namespace that does not admit theirs: admission refuses them, but one
- * may have come while no webhook answered, or the cluster admitted it once. Its cluster never looks at them
- * (store.ts); a sweep tells them why, a few each time, and they end.
+ * Handles records from a namespace that their cluster does not allow. Admission rejects them, but the webhook
+ * may have been down, or the namespace may have been allowed earlier. The cluster's reconcile ignores them
+ * (store.ts), so each resync fails a few of them with the reason.
  */
 import { notAdmitted } from "../../api/kinds/allowedNamespaces";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -14,7 +14,7 @@ import type { RecordObject } from "./kind";
 import { clusterKeyOf, type OpenRecords } from "./openRecords";
 import { admittedBy, type RecordStore } from "./store";
 
-/** Open records whose cluster is not known to admit them. */
+/** Returns the open records whose namespace is not known to be allowed. */
 export function notAdmittedAmong<R extends RecordObject>(open: OpenRecords<R>, records: readonly R[]): R[] {
   return records.filter(
     (one) =>
@@ -23,7 +23,7 @@ export function notAdmittedAmong<R extends RecordObject>(open: OpenRecords<R>, r
 }
 
 /**
- * The record as it is stored now, and what is wrong with it; undefined where its cluster admits it by now.
+ * Rereads the record and its cluster. Returns undefined if the record is now allowed, finished or deleted.
  */
 export async function refusalNow<R extends RecordObject & KubeObject>(
   store: Pick<RecordStore<R>, "kube" | "log" | "open" | "now">,
@@ -35,7 +35,7 @@ export async function refusalNow<R extends RecordObject & KubeObject>(
   const namespace = clusterNamespaceOf(record);
   const ref = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND, namespace, name: record.spec.cluster };
   const cluster = await kube.get<MySQLCluster>(ref).catch((error: unknown) => {
-    // In a namespace that Porpoise does not look after nobody will ever carry it out.
+    // A cluster in a namespace that Porpoise does not manage will never process the record.
     if (isRefusal(error)) return undefined;
     throw error;
   });

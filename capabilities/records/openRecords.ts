@@ -1,9 +1,9 @@
 /**
- * Which records of a kind are open, by the cluster they are about: so that a cluster without any costs no
- * call. Fed by the watch and by every sweep; whoever acts reads the object itself.
+ * Indexes the open (unfinished) records of one kind by cluster, so that a cluster without any costs no API
+ * request. The watch and each resync update it. Callers reread an object before they act on it.
  *
- * Anybody may name any cluster. So a cluster's records are kept by the namespace they are in, and only those
- * of namespaces that it admits wake it or are looked at: thousands of others cost it nothing.
+ * Anyone can create a record that names any cluster. Records are therefore grouped by namespace, and only
+ * those from allowed namespaces trigger a reconcile or are read.
  */
 import { clusterNamespaceOf } from "../../api/kinds/object";
 import { clusterOf } from "../../kube/watchEvents";
@@ -14,32 +14,29 @@ export interface RecordName {
   readonly name: string;
 }
 
-/** Whether records of this namespace are carried out. */
+/** Checks whether a cluster accepts records from this namespace. */
 export type Admits = (namespace: string) => boolean;
 
 interface Noted extends RecordName {
   readonly running: boolean;
-  /** ms since 1970. */
+  /** Unix ms. */
   readonly createdMs: number;
 }
 
-/** Of one cluster that are looked at in a run: one is carried out, the others only told that they wait. */
+/** One record is executed at a time. The others are read only to report that they are waiting. */
 const AT_ONCE = 50;
 
 export class OpenRecords<R extends RecordObject> {
-  /** By "namespace/name" of the cluster, then by the records' namespace and name. */
+  /** Keyed by the cluster's "namespace/name", then by the record's namespace and name. */
   private readonly open = new Map<string, Map<string, Map<string, Noted>>>();
 
-  /**
-   * @param isAdmitted whether the cluster of this key is known to admit that other namespace: then its
-   * records wake it
-   */
+  /** `isAdmitted` checks whether a cluster is known to allow another namespace. */
   constructor(
     readonly kind: RecordKind<R>,
     private readonly isAdmitted: (cluster: string, namespace: string) => boolean = () => false,
   ) {}
 
-  /** Takes note. @returns the key of the cluster that has something to do; undefined = none has. */
+  /** Returns the key of the cluster to reconcile, if any. */
   note(record: R): string | undefined {
     const { namespace, name, creationTimestamp } = record.metadata;
     const cluster = clusterKeyOf(record);
@@ -55,13 +52,13 @@ export class OpenRecords<R extends RecordObject> {
     return this.isKnownAsAdmitted(record) ? cluster : undefined;
   }
 
-  /** Whether its cluster is known to carry out records of its namespace. */
+  /** Uses cached knowledge of the cluster. */
   isKnownAsAdmitted(record: R): boolean {
     const { namespace } = record.metadata;
     return clusterNamespaceOf(record) === namespace || this.isAdmitted(clusterKeyOf(record), namespace);
   }
 
-  /** It has ended, or is not there any more. */
+  /** Removes a finished or deleted record. */
   forget(cluster: string, { namespace, name }: RecordName): void {
     const all = this.open.get(cluster);
     const own = all?.get(namespace);
@@ -70,15 +67,13 @@ export class OpenRecords<R extends RecordObject> {
     if (all?.size === 0) this.open.delete(cluster);
   }
 
-  /**
-   * All there are: what is not among them is gone. @returns the keys of clusters that have something to do
-   */
+  /** Rebuilds the index from a complete list. Returns the keys of the clusters to reconcile. */
   replace(records: readonly R[]): readonly string[] {
     this.open.clear();
     return [...new Set(records.flatMap((record) => this.note(record) ?? []))];
   }
 
-  /** Records of the namespaces that are admitted: what runs, then the oldest; of very many the first ones. */
+  /** Returns a limited number of records from allowed namespaces: running ones first, and then the oldest. */
   of(cluster: string, isAdmitted: Admits): readonly RecordName[] {
     const all = [...(this.open.get(cluster) ?? [])].filter(([namespace]) => isAdmitted(namespace));
     return all
@@ -89,11 +84,11 @@ export class OpenRecords<R extends RecordObject> {
   }
 }
 
-/** Whether there is something to do with it. */
+/** A record is open while it has work or cleanup remaining. */
 export function isOpen<R extends RecordObject>(kind: RecordKind<R>, record: R): boolean {
   if (record.metadata.deletionTimestamp !== undefined) return kind.isHeld?.(record) === true;
   return !kind.isEnded(record);
 }
 
-/** "namespace/name" of the cluster that a record is about: the work queue's key. */
+/** Returns the cluster's "namespace/name", which is its key in the work queue. */
 export const clusterKeyOf = (record: RecordObject): string => clusterOf(record) ?? "";

@@ -1,4 +1,4 @@
-/** Reads and writes records, and tells their events: the same for every kind. */
+/** Reads and writes records of any kind, and emits their events. */
 import { admits, type Admitting } from "../../api/kinds/allowedNamespaces";
 import type { EventReason } from "../../api/kinds/events";
 import { FINALIZER } from "../../api/kinds/labels";
@@ -12,25 +12,25 @@ import type { RecordObject } from "./kind";
 import { clusterKeyOf, isOpen, type Admits, type OpenRecords, type RecordName } from "./openRecords";
 import type { Kube } from "../../kube/port";
 
-/** The records of one kind about one cluster. */
+/** Access to one cluster's records of one kind. */
 export interface RecordStore<R extends RecordObject> {
   readonly kube: Kube;
   readonly log?: Log;
   readonly open: OpenRecords<R>;
   readonly now: Date;
-  /** "namespace/name" of the cluster. */
+  /** The cluster's "namespace/name". */
   readonly cluster: string;
-  /** Whose records are carried out, as the cluster says it now; the others' are neither read nor counted. */
+  /** The namespaces that the cluster currently allows. Records from others are neither read nor counted. */
   readonly isAdmitted: Admits;
 }
 
-/** Whose records a cluster carries out; one that does not exist admits nobody but its own namespace. */
+/** A cluster that does not exist allows only its own namespace. */
 export function admittedBy(key: string, cluster?: Admitting): Admits {
   const [namespace = ""] = key.split("/");
   return (asking) => admits(cluster ?? { metadata: { namespace } }, asking);
 }
 
-/** The records of one kind about this cluster; undefined where none is open: that costs no call. */
+/** Returns undefined if the cluster has no open records of this kind. Makes no API request. */
 export function openStore<R extends RecordObject>(
   { kube, log }: Pick<RecordStore<R>, "kube" | "log">,
   open: OpenRecords<R>,
@@ -41,7 +41,6 @@ export function openStore<R extends RecordObject>(
   return { kube, open, now, cluster: key, isAdmitted, ...(log && { log }) };
 }
 
-/** The same in the cluster's own run. */
 export function openStoreIn<R extends RecordObject>(
   context: Context,
   open: OpenRecords<R>,
@@ -51,8 +50,8 @@ export function openStoreIn<R extends RecordObject>(
 }
 
 /**
- * The cluster's open records as they are stored now, the oldest first. One whose status says that it runs has
- * no more right to that than another: whoever may write a status could say so of any cluster.
+ * Reads the cluster's open records from the API server, oldest first. A Running phase does not bypass the
+ * namespace check, because anyone who can write a status could claim it.
  */
 export async function readOpen<R extends RecordObject>({
   kube,
@@ -70,16 +69,16 @@ export async function readOpen<R extends RecordObject>({
   return all.flat().sort(byAge);
 }
 
-/** In the order in which they are carried out: as they were asked for. */
+/** Records are executed in this order. */
 export function byAge(a: RecordObject, b: RecordObject): number {
   const at = ({ metadata }: RecordObject): number => Date.parse(metadata.creationTimestamp ?? "") || 0;
   return at(a) - at(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
 }
 
 /**
- * Writes the status where it differs from what was read, and only over that: on a node that comes back from
- * the dead an older controller runs for a moment more, and what both began would be asked for twice. @returns
- * the record as it is stored now @throws KubeError 409 where another has written it since
+ * Writes a changed status and returns the stored record. Throws a KubeError with status 409 if the record has
+ * changed since it was read. An old controller can briefly run on a recovered node, and both would otherwise
+ * start the same action.
  */
 export async function writeRecord<R extends RecordObject>(
   { kube, open }: Pick<RecordStore<R>, "kube" | "open">,
@@ -90,7 +89,7 @@ export async function writeRecord<R extends RecordObject>(
   if (!patch) return { ...record, status };
   const stored = await kube.patchStatus(refOf(record), patch, record.metadata.resourceVersion);
   const written = { ...asStored(record, stored), status };
-  open.note(written); // Which one runs: that one is never left out for their number.
+  open.note(written); // Keeps a running record within the per-reconcile limit.
   return written;
 }
 
@@ -99,7 +98,6 @@ const asStored = <R extends RecordObject>(record: R, { metadata: { resourceVersi
   metadata: { ...record.metadata, ...(resourceVersion !== undefined && { resourceVersion }) },
 });
 
-/** An event about the record. */
 export async function recordEvent(
   { kube, log, now }: Pick<RecordStore<RecordObject>, "kube" | "log" | "now">,
   record: RecordObject,
@@ -110,8 +108,8 @@ export async function recordEvent(
 }
 
 /**
- * With the cluster the record goes, too: its name may be another cluster's then. @returns the record as it is
- * stored now
+ * Makes the record be deleted with its cluster, whose name a new cluster could reuse. Returns the stored
+ * record.
  */
 export async function ownRecord<R extends RecordObject>(
   { kube }: Pick<RecordStore<R>, "kube">,
@@ -125,7 +123,7 @@ export async function ownRecord<R extends RecordObject>(
   return asStored(record, await kube.patch(refOf(record), change));
 }
 
-/** Lets go of a record that is deleted: nothing is left to be done for it. */
+/** Does nothing unless the record is being deleted. */
 export async function releaseRecord(kube: Pick<Kube, "patch">, record: KubeObject): Promise<void> {
   const { finalizers = [], deletionTimestamp, resourceVersion } = record.metadata;
   if (deletionTimestamp === undefined || !finalizers.includes(FINALIZER)) return;

@@ -1,4 +1,4 @@
-/** Looks at all records of a kind: watches are never trusted, and time passes without an event. */
+/** Periodically lists all records of a kind, because watches can miss events and expiry causes none. */
 import { API_VERSION } from "../../api/kinds/names";
 import type { Problem } from "../../api/kinds/problem";
 import { type Log } from "../../kube/log";
@@ -18,15 +18,15 @@ export interface Sweep<R extends RecordObject> {
   readonly kube: Kube;
   readonly log?: Log;
   readonly open: OpenRecords<R>;
-  /** All there are, before anything is done with them. */
+  /** Receives all records before any is processed. */
   listed?(all: readonly R[]): void;
-  /** Its time is over. */
+  /** Deletes an expired record. */
   expire(store: Pick<RecordStore<R>, "kube" | "log" | "now">, record: R): Promise<void>;
-  /** Its cluster does not admit it: it ends with these words. */
+  /** Fails a record whose namespace its cluster does not allow. */
   refuse(store: RecordStore<R>, record: R, problem: Problem): Promise<void>;
 }
 
-/** Deletes the records whose time is over. @returns the keys of clusters that have something to do */
+/** Handles expired and disallowed records. Returns the keys of the clusters to reconcile. */
 export async function sweepRecords<R extends RecordObject & KubeObject>(
   sweep: Sweep<R>,
   now: Date,
@@ -50,7 +50,7 @@ export async function sweepRecords<R extends RecordObject & KubeObject>(
   return keys;
 }
 
-/** One that fails comes again with the next sweep, and does not keep that from all others. */
+/** A failure is retried at the next resync, and does not affect the other records. */
 async function each<R extends RecordObject>(
   { log }: { readonly log?: Log },
   records: readonly R[],

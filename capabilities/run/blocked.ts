@@ -1,6 +1,6 @@
 /**
- * What keeps a pod from being made or restarted: it would run on what is not ours, or not known to be
- * (foreign.ts). What runs is left running, and nobody else waits for a pool that waits for a person. Pure.
+ * A pod is neither created nor restarted while it would depend on an object that Porpoise is not known to own
+ * (foreign.ts). Running pods are left alone, and a blocked pool does not hold up other members.
  */
 import type { GroupName } from "../../api/kinds/members";
 import type { ObservedInstance } from "../cluster/instance";
@@ -9,14 +9,13 @@ import { includes, type ForeignObject } from "../../kube/foreign";
 import { describeRef, type Ref } from "../../kube/objects";
 import type { Observed } from "./observed";
 
-/** What stands in the way of a run. */
 export interface Obstacles {
   readonly foreign: readonly Pick<ForeignObject, "ref" | "dependents">[];
-  /** What could not be applied. */
+  /** The objects that could not be applied. */
   readonly failed?: readonly Pick<Failure, "ref" | "dependents">[];
 }
 
-/** What its pod waits for, as the end of a sentence "waits for"; undefined = nothing. */
+/** Returns a `waitsFor` phrase, or undefined if the pod is not blocked. */
 export function blockerOf(
   { observed }: { readonly observed: Partial<Observed> },
   { foreign, failed = [] }: Obstacles,
@@ -31,12 +30,11 @@ export function blockerOf(
   return observed.prerequisitesUnknown === true ? `all that ${name} runs on to be applied` : undefined;
 }
 
-/** Whether something does. */
 export function isBlocked({ target }: Pick<ObservedInstance, "target">): boolean {
   return target?.blockedBy !== undefined;
 }
 
-/** Whether others wait until it serves: a pool that is blocked may have no pod for months. */
+/** Other members do not wait for a blocked read replica, which may have no pod for months. */
 export function isAwaited(instance: Pick<ObservedInstance, "kind" | "target">): boolean {
   return instance.kind !== "learner" || !isBlocked(instance);
 }

@@ -12,7 +12,7 @@ import { STORES } from "../../testkit/controller/playedBackups";
 import { PlayedCluster } from "../../testkit/controller/playedCluster";
 import type { Page, Query, Watchable, WatchEvent } from "../../kube/port";
 
-/** The world's Kubernetes as an informer sees it; what is `held` comes later than it happened. */
+/** A watch source that delivers changes only when the test calls `deliver`. */
 class Watched implements Watchable {
   private readonly streams: { query: Query; event: (event: WatchEvent) => void }[] = [];
   lists = 0;
@@ -29,7 +29,7 @@ class Watched implements Watchable {
     return new Promise((resolve) => heard.signal.addEventListener("abort", () => resolve()));
   }
 
-  /** Everything as it is now, as events. */
+  /** Sends an event for every current object. */
   deliver(): void {
     for (const { query, event } of this.streams)
       this.kube.all(query.kind).forEach((object) => event({ type: "MODIFIED", object }));
@@ -79,13 +79,13 @@ async function atRest(world = new PlayedCluster(), spec: MySQLClusterSpec = {}) 
   return { world, watched, cache, run, resting };
 }
 
-/** So many transactions are on all members. */
+/** Sets the number of executed transactions on all members. */
 function commit({ agents: { members } }: PlayedCluster, count: number): void {
   const executed = `0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10:1-${count}`;
   for (const [name, member] of members) members.set(name, { ...member, executed, received: executed });
 }
 
-test("a cluster at rest costs no call", async () => {
+test("makes no API request for an idle cluster", async () => {
   const { run, watched, cache } = await atRest();
   const lists = watched.lists;
   expect(await run()).toEqual([]);
@@ -94,7 +94,7 @@ test("a cluster at rest costs no call", async () => {
   cache.stop();
 });
 
-test("up to when it can be restored costs one call while somebody writes, and none while nobody does", async () => {
+test("updates the recovery window with one request, and only after new commits", async () => {
   const world = new PlayedArchive();
   await world.sweep();
   const { run, watched, cache } = await atRest(world, { backup: STORES });
@@ -117,7 +117,7 @@ test("up to when it can be restored costs one call while somebody writes, and no
   cache.stop();
 });
 
-test("new figures cost one call in five minutes, and once an hour everything is read anew", async () => {
+test("writes volatile values every five minutes, and rereads everything once an hour", async () => {
   const { world, run, watched, cache } = await atRest();
   commit(world, 1_000);
   await run();
@@ -134,7 +134,7 @@ test("new figures cost one call in five minutes, and once an hour everything is 
   cache.stop();
 });
 
-test("figures are not written over a version that the watch has not brought", async () => {
+test("does not write volatile values over a version that the watch has not delivered", async () => {
   const { world, run, cache } = await atRest();
   world.change({ instances: 5 });
   commit(world, 1_000);
@@ -143,10 +143,10 @@ test("figures are not written over a version that the watch has not brought", as
   cache.stop();
 });
 
-test("whatever is to be written is read from the API server before", async () => {
+test("reads from the API server before any write", async () => {
   const { world, watched, run, cache } = await atRest();
   world.change({ instances: 5 });
-  expect(await run()).toEqual([]); // Nobody has heard of it yet.
+  expect(await run()).toEqual([]); // The watch has not delivered the change yet.
   watched.deliver();
   const asked = await run();
   expect(asked[0]).toBe("get");
@@ -155,9 +155,9 @@ test("whatever is to be written is read from the API server before", async () =>
   cache.stop();
 });
 
-test("what an old cache would do is not done", async () => {
+test("updates the status when an agent's report no longer matches the cache", async () => {
   const { world, run, cache } = await atRest();
-  // The cache has a cluster without its primary; the API server has it as it was.
+  // The primary steps down, while the stored status still says Ready.
   const before = world.agents.members.get("shop-0")!;
   world.agents.members.set("shop-0", { ...before, role: "replica" });
   const asked = await run();
@@ -166,7 +166,7 @@ test("what an old cache would do is not done", async () => {
   cache.stop();
 });
 
-test("a cluster of which a list brings another version than the cache's is run without the cache", async () => {
+test("bypasses the cache when a list returns another version of the cluster", async () => {
   const { world, resting, run, cache } = await atRest();
   world.change({ instances: 5 });
   resting.verify(world.kube.all("MySQLCluster"), world.nowMs + 30_000);
@@ -175,7 +175,7 @@ test("a cluster of which a list brings another version than the cache's is run w
   cache.stop();
 });
 
-test("what is stored besides is no difference, what is changed or missing is", () => {
+test("treats changed or missing fields as drift, but not additional ones", () => {
   const wanted = { a: 1, list: [{ x: 1 }], none: {}, gone: null };
   expect(holds({ a: 1, b: 2, list: [{ x: 1, y: 2 }] }, wanted)).toBe(true);
   expect(holds({ a: 2, list: [{ x: 1 }] }, wanted)).toBe(false);
@@ -184,7 +184,7 @@ test("what is stored besides is no difference, what is changed or missing is", (
   expect(holds(undefined, wanted)).toBe(false);
 });
 
-test("an object that is stored as it was applied is left alone, and applied when somebody changed it", async () => {
+test("reapplies an object only when it has drifted", async () => {
   const kube = new FakeKube();
   let nowMs = 0;
   const applier = new Applier(
@@ -216,7 +216,7 @@ test("an object that is stored as it was applied is left alone, and applied when
   const again = { ...turned, spec: { b: 1, a: 2 } };
   await applier.all([again]);
   expect(kube.calls).toEqual([]);
-  // What we applied formerly, we may own: without our mark nothing is taken for granted.
+  // Without Porpoise's marker, the previously applied fields are unknown, so the object is applied again.
   kube.put({ ...object, metadata: { ...object.metadata } });
   expect(await count()).toBe(1);
 });

@@ -1,8 +1,7 @@
 /**
- * A cluster at rest costs no calls: it is looked at through the cache, by a run that must not write. As soon
- * as such a run wants to write anything, it ends, and the cluster is run again with the API server itself:
- * nothing is ever written, deleted or asked of an agent because of what a watch said some time ago. Only
- * figures of the status that move by themselves are written at once.
+ * Reconciles an idle cluster from the cache, with read-only clients and no API requests. If that reconcile
+ * attempts a write, it is discarded and repeated against the API server, so that stale data never causes a
+ * write, a deletion or an agent action. Only volatile status values are written directly.
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Intent } from "../../api/wire/intent";
@@ -17,9 +16,9 @@ import type { Meter } from "./runReconcilers";
 import { isRoutine } from "./status/damped";
 import type { Kube, Query } from "../../kube/port";
 
-/** After a run that wrote, there is more to do: no use in asking the cache first. */
+/** More work usually follows a write, so the cache is skipped for this long. */
 const BUSY_MS = 5_000;
-/** At the start the cache is waited for; without it, everything goes the long way. */
+/** If the cache has not synced by then, reconciles use the API server. */
 const START_MS = 20_000;
 
 type Run = (ports: Ports, key: string) => Promise<RunResult | undefined>;
@@ -36,8 +35,8 @@ export class CachedRuns {
   }
 
   /**
-   * What a list just brought: a cluster of which the cache has another version is run without the cache, lest
-   * a delivery that was lost is never made up for.
+   * Bypasses the cache for each listed cluster whose cached version differs, which makes up for a lost watch
+   * event.
    */
   verify(listed: readonly KubeObject[], nowMs: number): void {
     for (const { apiVersion, kind, metadata } of listed) {
@@ -48,7 +47,7 @@ export class CachedRuns {
     }
   }
 
-  /** One run of a cluster, through the cache when that is enough. */
+  /** Reconciles one cluster, from the cache if possible. */
   async run(ports: Ports, key: string): Promise<RunResult | undefined> {
     await this.started;
     const nowMs = ports.now().getTime();
@@ -67,7 +66,7 @@ export class CachedRuns {
   }
 }
 
-/** The work's answer or error, to be had later. */
+/** Returns a function that yields the promise's value or throws its error. */
 async function settle<T>(work: Promise<T>): Promise<() => T> {
   try {
     const value = await work;
@@ -79,7 +78,7 @@ async function settle<T>(work: Promise<T>): Promise<() => T> {
   }
 }
 
-/** The API server, with the cache told of what is read and written. */
+/** Wraps the client so that its responses update the cache. */
 function remembering(kube: Kube, cache: Cache): Kube {
   const noted = <T extends KubeObject | undefined>(object: T): T => {
     cache.remember(object);
@@ -93,7 +92,6 @@ function remembering(kube: Kube, cache: Cache): Kube {
   });
 }
 
-/** Thrown at whoever wants to write. */
 class WriteRefused extends Error {
   constructor(what: string) {
     super(`only looking, not to ${what}`);
@@ -101,9 +99,9 @@ class WriteRefused extends Error {
   }
 }
 
-/** The ports of one such run. */
+/** Provides the read-only dependencies for one cached reconcile. */
 export class ReadOnlyRun {
-  /** Something was to be written: what this run found out is not to be used. */
+  /** A write was attempted, so the result of this reconcile must be discarded. */
   mustWrite = false;
   readonly ports: Ports;
   private readonly said: (() => void)[] = [];
@@ -128,7 +126,6 @@ export class ReadOnlyRun {
     };
   }
 
-  /** What it told the metrics. */
   publish(): void {
     this.said.forEach((say) => say());
   }
@@ -159,16 +156,15 @@ export class ReadOnlyRun {
         return real.patchStatus(ref, status, version).catch(() => refuse("patchStatus"));
       },
     };
-    // Only these write nothing, or nothing that could be wrong; whatever else there is, or will be, has to
-    // wait.
+    // Only these methods are safe with stale data. All others, including future ones, are rejected.
     return new Proxy({ ...reads, ...told } as Kube, {
       get: (known, name) => Reflect.get(known, name) ?? (() => refuse(String(name))),
     });
   }
 
   /**
-   * Figures are the agents' word of this moment, and may be written where the rest of the status is still as
-   * the watch has it: in this version. Undefined: the change is about more.
+   * Returns the cached resourceVersion if only volatile values change. They come fresh from the agents, and
+   * the version ensures that the rest of the status still matches the cache.
    */
   private versionForFigures(ref: Ref, change: object): string | undefined {
     const { status, metadata } = (this.cache.get(ref) ?? {}) as Partial<MySQLCluster>;
@@ -181,8 +177,8 @@ export class ReadOnlyRun {
   private agents(): Agents {
     const { agents } = this.real;
     const refuse = async (what: string): Promise<never> => this.refuse(what);
-    // Every act is refused but two: to ask, and to tell an intent, which is monotonic: an agent keeps what is
-    // newer. "Not yet initialised" is the one word of it that must not be said from memory.
+    // Only reading the status and sending an intent are allowed. Intents are monotonic, because an agent
+    // keeps the newest. The exception is `initialised: false`, which must never come from stale data.
     return new Proxy(agents, {
       get: (target, name) => {
         if (name === "status") return target.status.bind(target);
@@ -204,8 +200,8 @@ export class ReadOnlyRun {
 }
 
 /**
- * Up to when a cluster can be restored moves on for as long as somebody writes. What a watch said of it some
- * time ago is true all the same: it costs this one request, and no run of its own.
+ * The end of the recovery window advances with every commit. A stale value is still true, so it is written
+ * with one request instead of an uncached reconcile.
  */
 function isMoment(status: object): boolean {
   const { backup, ...others } = status as { readonly backup?: object };
@@ -214,7 +210,7 @@ function isMoment(status: object): boolean {
   return Object.keys(others).length === 0 && fields.length > 0 && isOnly;
 }
 
-/** A map over another, which stays as it is. */
+/** Reads fall through to the underlying map, which is never modified. */
 class Overlay<K, V> extends Map<K, V> {
   constructor(private readonly below: ReadonlyMap<K, V>) {
     super();

@@ -1,4 +1,4 @@
-/** What a feature is given in one run for one cluster. */
+/** The inputs that a reconciler receives for one reconcile of one cluster. */
 import type { AgentBundle, Agents } from "../../agentClient/agents";
 import type { Cluster } from "../cluster/cluster";
 import type { Members } from "../cluster/members/members";
@@ -14,39 +14,40 @@ export interface Context {
   readonly cluster: Cluster;
   readonly name: string;
   readonly namespace: string;
-  /** In the object's annotation before anything is sent to an agent. */
+  /** Stored in an annotation before anything is sent to an agent. */
   readonly clusterId: string;
-  /** A primary was seen once: never bootstrap again. */
+  /** The cluster has had a primary, and must never be bootstrapped again. */
   readonly initialised: boolean;
-  /** Ids it had before recoveries after the loss of a majority, oldest first. */
+  /** The IDs that the cluster had before recoveries from quorum loss, oldest first. */
   readonly formerClusterIds: readonly string[];
   readonly now: Date;
   readonly settings: Settings;
-  /** The cluster's Secrets by name, as they were when the run began. */
+  /** The cluster's Secrets by name, as read at the start of the reconcile. */
   readonly secrets: ReadonlyMap<string, Secret>;
   readonly kube: Kube;
   readonly applier: Applier;
   readonly agents: Agents;
-  /** Whether this run has taken something away: then what is observed is old, and the next one continues. */
+  /**
+   * After a disruption the observations are stale, and further disruptions must wait for the next reconcile.
+   */
   readonly disruption: Pick<DisruptionGuard, "taken">;
   /**
-   * What each agent (by pod UID) was told last: the same generation may carry another word for `initialised`.
+   * The intent last sent to each agent. The generation is not enough, because `initialised` can change within
+   * one.
    */
   readonly lastIntentByPod: Map<string, string>;
-  /** The agent that this release brings; undefined = none was found in the controller's image. */
+  /** This release's agent bundle. Absent if the controller's image has none. */
   readonly bundle?: AgentBundle;
-  /** When it was sent to a pod (by UID), ms since 1970. */
+  /** When the bundle was sent to each pod UID, in Unix ms. */
   readonly bundleSentAtByPod: Map<string, number>;
   readonly log?: Log;
-  /** What the features before this one found. */
+  /** The observations of earlier reconcilers. */
   readonly observed: Partial<Observed>;
-  /**
-   * Who is there, who writes, whom one may take away; by `observed.instances`, nobody before there are any.
-   */
+  /** Derived from `observed.instances`, and empty until those have been observed. */
   readonly members: Members;
 }
 
-/** Where objects are built: all that a pure builder needs to know of its cluster's place. */
+/** The owner, name, namespace and DNS domain that a builder needs for a cluster's objects. */
 export interface ClusterPlace {
   readonly cluster: { readonly metadata: Metadata };
   readonly name: string;
@@ -54,7 +55,6 @@ export interface ClusterPlace {
   readonly clusterDomain: string;
 }
 
-/** The place of a context. */
 export function placeOf({ cluster, name, namespace, settings }: Context): ClusterPlace {
   return { cluster, name, namespace, clusterDomain: settings.clusterDomain };
 }

@@ -1,4 +1,4 @@
-/** The controller as a whole: queue, sweep, heartbeat. Everything it touches is handed in. */
+/** The controller's main loop: the work queue and the periodic resync. All dependencies are injected. */
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
 import { type Log } from "../../kube/log";
@@ -15,24 +15,23 @@ import { keyOf, type Ports } from "./ports";
 import { errorText } from "../../api/kinds/errorText";
 
 /**
- * So many clusters at a time: most of a run is waiting, also for an agent that does not answer, which is as
- * its owner made it. A second's wait after the first failure, five minutes at most.
+ * Concurrency is high because a reconcile mostly waits, possibly for an agent that a tenant has made
+ * unresponsive. Failures are retried with a backoff from 1 s to 5 min.
  */
 const QUEUE: QueueOptions = { parallel: 16, ofNamespace: 12, baseMs: 1_000, maxMs: 300_000 };
-/** Delivery of watch events is never trusted (pepr.md, Watches): everything is looked at this often. */
+/** Watches can miss events (pepr.md, Watches), so every cluster is reconciled this often. */
 const SWEEP_MS = 30_000;
-/** Not all at once: what a thousand looks cost is spread over most of the period. */
+/** The reconciles of a resync are spread over most of the interval. */
 const SPREAD_MS = 24_000;
-/** They are over by then. */
+/** Long enough for a failover or a switchover to finish. */
 const CALM_MS = { afterFailover: 1_000, afterHandOver: HAND_OVER_MS } as const;
-/** A lost race or a server that restarts is no error; what fails this often in a row needs a person. */
+/** Conflicts and API server restarts are normal, so the first consecutive failures are only warnings. */
 const NOISE_MAX = 3;
 
-/** What a controller may have beyond its ports. */
 export interface Extras {
-  /** Looks at idle clusters without a call; absent = every run asks the API server. */
+  /** Without this, every reconcile reads from the API server. */
   readonly cachedRuns?: CachedRuns;
-  /** Looks at all objects about clusters. @returns the keys of clusters that have something to do */
+  /** Resyncs all resources that refer to clusters. Returns the keys of the clusters to reconcile. */
   readonly sweepRecords?: () => Promise<readonly string[]>;
 }
 
@@ -40,7 +39,7 @@ export class Controller {
   private readonly queue: WorkQueue;
   private failedSweeps = 0;
   private readonly sweeps = new Sweeps(() => performance.now());
-  /** A sweep has succeeded. */
+  /** At least one resync has succeeded. */
   hasSwept = false;
   private timer: NodeJS.Timeout | undefined;
   private readonly calm = new Map<string, { readonly haste: Haste; readonly timer: NodeJS.Timeout }>();
@@ -80,12 +79,11 @@ export class Controller {
     return this.queue.oldestMs;
   }
 
-  /** How its sweeps went. */
   get swept(): SweepFacts {
     return this.sweeps.facts;
   }
 
-  /** Something about this cluster may have changed. What waits is run once, for all that is said until then. */
+  /** Requests a reconcile. Requests that arrive during a delay are coalesced. */
   enqueue(key: string, haste: Haste = "now"): void {
     const waits = this.calm.get(key);
     if (waits?.haste === "afterHandOver" || waits?.haste === haste) return;
@@ -98,13 +96,13 @@ export class Controller {
     this.calm.set(key, { haste, timer: setTimeout(add, CALM_MS[haste]).unref() });
   }
 
-  /** Sweeps now and from now on. */
+  /** Resyncs immediately, and then periodically. */
   start(): void {
     void this.sweep();
     this.timer = setInterval(() => void this.sweep(), SWEEP_MS);
   }
 
-  /** Begins nothing more. @returns settled when what runs has ended */
+  /** Starts no more reconciles, and resolves when the current ones have finished. */
   stop(): Promise<void> {
     clearInterval(this.timer);
     this.calm.forEach(({ timer }) => clearTimeout(timer));
@@ -147,7 +145,7 @@ export class Controller {
     }
   }
 
-  /** At the start all of them at once. */
+  /** The first resync enqueues all clusters immediately. */
   private look(clusters: readonly MySQLCluster[]): void {
     const gapMs = this.hasSwept ? SPREAD_MS / clusters.length : 0;
     clusters.forEach((cluster, index) => {
@@ -159,8 +157,8 @@ export class Controller {
 
   private async sweepRecords(): Promise<void> {
     const keys = (await this.more.sweepRecords?.()) ?? [];
-    // A watch has told of what is new among them; one tenant's thousands are not to go before what others
-    // change.
+    // The watch has already reported new records. One tenant's thousands of records must not take priority
+    // over other tenants' changes.
     keys.forEach((key) => this.queue.add(key, this.hasSwept ? "routine" : "news"));
   }
 
