@@ -74,6 +74,6 @@ test("uses the older of two MySQLReadPools for one pool, and reports the conflic
   await played.run();
   expect(poolOf(played)).toMatchObject({ instances: 2 });
   expect(readPool(played, "other")?.status?.conditions?.[0]?.message).toBe(
-    "MySQLReadPool shop-eu sets the size of eu: delete one of the two.",
+    "MySQLReadPool shop-eu already sets the size of pool eu. Delete one of the two.",
   );
 });

@@ -11,11 +11,11 @@ export const createReadPoolReconciler = (book: PoolBook): Reconciler => ({
   rights: [
     {
       ...{ apiVersion: API_VERSION, kinds: [MYSQLREADPOOL_KIND], verbs: ["get", "list", "watch"] },
-      why: "gives pools of read replicas the size that an autoscaler has set",
+      why: "applies the size that an autoscaler has set for a read replica pool",
     },
     {
       ...{ apiVersion: API_VERSION, kinds: [MYSQLREADPOOL_KIND], part: "status", verbs: ["patch"] },
-      why: "reports how many there are",
+      why: "reports the pool's current size",
     },
   ],
   reconcile: (context) => reconcilePools(context, book),

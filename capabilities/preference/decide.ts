@@ -52,12 +52,13 @@ export function decidePreference(input: PreferenceInput): PreferenceStep {
   const to = preferred.name;
   if (busy !== undefined) return { do: "wait", to, waitsFor: busy };
   const ill = voters.find(({ lacks, readySinceMs }) => lacks !== undefined || readySinceMs === undefined);
-  if (ill) return { do: "wait", to, waitsFor: `${ill.name}: ${ill.lacks ?? "its pod is not ready"}` };
+  if (ill)
+    return { do: "wait", to, waitsFor: `${ill.name} to become healthy (${ill.lacks ?? "pod is not ready"})` };
   const isLost = last?.from === to && last.reason !== "transfer" && last.reason !== "restart";
   const restMs = isLost ? DISTRUSTED_MS : leading.weight === 0 ? UNWANTED_MS : SETTLED_MS;
   const readyMs = voters.map(({ readySinceMs = nowMs }) => readySinceMs + Math.min(restMs, SETTLED_MS));
   const dueMs = Math.max(...readyMs, last === undefined ? 0 : Date.parse(last.at) + restMs);
   if (nowMs >= dueMs) return { do: "handOver", to };
-  const waitsFor = `all to have been well until ${new Date(dueMs).toISOString().slice(0, 19)}Z`;
+  const waitsFor = `all instances to stay healthy until ${new Date(dueMs).toISOString().slice(0, 19)}Z`;
   return { do: "wait", to, waitsFor, againMs: dueMs - nowMs };
 }

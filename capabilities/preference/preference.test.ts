@@ -21,31 +21,39 @@ const C = voter("c", 50);
 const handOver: PreferenceStep = { do: "handOver", to: "a" };
 const until = (time: string, againMs: number): PreferenceStep => ({
   ...{ do: "wait", to: "a", againMs },
-  waitsFor: `all to have been well until 2026-11-23T${time}:00Z`,
+  waitsFor: `all instances to stay healthy until 2026-11-23T${time}:00Z`,
 });
 
 test.each<[what: string, input: Partial<PreferenceInput>, step: PreferenceStep]>([
-  ["all well for long", {}, handOver],
-  ["it leads", { leader: "a" }, { do: "nothing" }],
-  ["nobody leads", { leader: undefined }, { do: "nothing" }],
-  ["equal weights move nobody", { voters: [B, C], leader: "c" }, { do: "nothing" }],
-  ["a rolling restart has just ended", { last: came(4, "transfer") }, until("12:06", 360_000)],
-  ["it was lost while it led", { last: came(20, "mysqld-died") }, until("12:40", 2_400_000)],
-  ["it was lost long ago", { last: came(61, "leader-silent") }, handOver],
-  ["another was lost", { last: came(20, "mysqld-died", "c") }, handOver],
+  ["switches over when all instances have long been healthy", {}, handOver],
+  ["does nothing if it is already the primary", { leader: "a" }, { do: "nothing" }],
+  ["does nothing without a primary", { leader: undefined }, { do: "nothing" }],
+  ["does nothing with equal weights", { voters: [B, C], leader: "c" }, { do: "nothing" }],
+  ["waits after a rolling restart", { last: came(4, "transfer") }, until("12:06", 360_000)],
   [
-    "its pod has just come back",
+    "waits an hour after it failed as the primary",
+    { last: came(20, "mysqld-died") },
+    until("12:40", 2_400_000),
+  ],
+  ["switches over an hour after its failure", { last: came(61, "leader-silent") }, handOver],
+  [
+    "does not extend the wait for another instance's failure",
+    { last: came(20, "mysqld-died", "c") },
+    handOver,
+  ],
+  [
+    "waits after its pod has restarted",
     { voters: [voter("a", 90, { readySinceMs: minutesAgo(1) }), B] },
     until("12:09", 540_000),
   ],
   [
-    "it lags",
+    "waits while it lags",
     { voters: [voter("a", 90, { lacks: "lags by 20 s" }), B] },
-    { do: "wait", to: "a", waitsFor: "a: lags by 20 s" },
+    { do: "wait", to: "a", waitsFor: "a to become healthy (lags by 20 s)" },
   ],
-  ["a backup runs", { busy: "MySQLBackup x" }, { do: "wait", to: "a", waitsFor: "MySQLBackup x" }],
+  ["waits for a backup", { busy: "MySQLBackup x" }, { do: "wait", to: "a", waitsFor: "MySQLBackup x" }],
   [
-    "one that is not to lead hands over soon",
+    "switches away from a primary with weight 0 sooner",
     { voters: [voter("a", 50), voter("b", 0)], last: came(2, "stalled", "c") },
     handOver,
   ],
@@ -63,7 +71,7 @@ async function ledByAnother(): Promise<PlayedCluster> {
   await played.run();
   expect(transfers(played)).toEqual([]);
   expect(played.cluster().status?.pending?.[0]).toMatch(
-    /^shop-1 is to lead again: waits for all to have been/,
+    /^Switching over to preferred primary shop-1: waiting for all instances to stay healthy/,
   );
   played.nowMs += 660_000;
   return played;
@@ -73,9 +81,7 @@ test("switches over to the instance with the highest weight after the stability 
   const played = await ledByAnother();
   await played.run();
   expect(transfers(played)).toEqual(["transfer shop-0"]);
-  expect(played.events("SwitchedOver")).toEqual([
-    "Leadership goes back to shop-1, which has the highest weight.",
-  ]);
+  expect(played.events("SwitchedOver")).toEqual(["Switching over to shop-1, which has the highest weight."]);
 });
 
 test("does not reverse a switchover that a user requested", async () => {

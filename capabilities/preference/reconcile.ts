@@ -51,12 +51,13 @@ function busyWith(context: Context): string | undefined {
   const { cluster, observed, now } = context;
   const { maintenance } = cluster.spec;
   const { operation, exchange, backups, rollout } = observed;
-  if (operation) return `MySQLOperation ${operation.name}`;
+  if (operation) return `MySQLOperation ${operation.name} to complete`;
   if (exchange) return `MySQLRestore ${exchange.name} to be concluded`;
-  if (backups?.active !== undefined) return `MySQLBackup ${backups.active}`;
-  if (rollout && rollout.outdated.length > 0) return "a rolling restart to end";
+  if (backups?.active !== undefined) return `MySQLBackup ${backups.active} to complete`;
+  if (rollout && rollout.outdated.length > 0) return "the rolling restart to complete";
+  if (scaling(context) !== undefined) return "scaling to complete";
   const isClosed = maintenance?.restarts === "window" && !isOpen(maintenance.windows, now);
-  return scaling(context) ?? pendingEffect(context) ?? (isClosed ? "a maintenance window" : undefined);
+  return pendingEffect(context) ?? (isClosed ? "a maintenance window" : undefined);
 }
 
 /** Returns the name of the MySQLOperation that made this member the primary, if any. */
@@ -80,9 +81,9 @@ async function handOver(context: Context, to: string): Promise<string | undefine
   const { credentials, instances = [] } = context.observed;
   const from = instances.find(({ name }) => name === context.members.leader?.name);
   const address = from && addressOf(context, from);
-  if (!credentials || !address) return "a primary with an address";
+  if (!credentials || !address) return "the primary to become reachable";
   const wanted = { to, reason: `${to} is preferred`, spare: true };
   const answer = await context.agents.transfer(address, credentials, wanted).catch(errorText);
-  if (typeof answer === "string") return answer;
-  return answer.accepted ? undefined : answer.reason;
+  if (typeof answer === "string") return `the primary to respond (${answer})`;
+  return answer.accepted ? undefined : `the primary to accept the switchover (${answer.reason})`;
 }

@@ -8,7 +8,7 @@ export const preferredPrimaryReconciler: Reconciler = {
   rights: [
     {
       ...{ apiVersion: API_VERSION, kinds: [MYSQLOPERATION_KIND], verbs: ["list"] },
-      why: "leaves a primary that somebody has switched to",
+      why: "avoids reversing a switchover that a user requested",
     },
   ],
   only: "running",
@@ -16,9 +16,7 @@ export const preferredPrimaryReconciler: Reconciler = {
   events({ observed }) {
     const { to, waitsFor } = observed.preference ?? {};
     if (to === undefined || waitsFor !== undefined) return [];
-    return [
-      { reason: "SwitchedOver", message: `Leadership goes back to ${to}, which has the highest weight.` },
-    ];
+    return [{ reason: "SwitchedOver", message: `Switching over to ${to}, which has the highest weight.` }];
   },
   comeAgainMs: (_, { preference: found }) => found?.againMs,
 };

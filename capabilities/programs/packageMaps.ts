@@ -31,11 +31,11 @@ const OWNERS = [
 export const PACKAGE_RIGHTS: readonly Right[] = [
   {
     ...{ apiVersion: "v1", kinds: ["ConfigMap"], verbs: ["list", "create", "delete"] },
-    why: "brings the programs of its pods, where no image has them, and deletes those of former releases",
+    why: "delivers Porpoise's code to pods when there is no Porpoise image, and deletes the code of earlier releases",
   },
   ...OWNERS.map(({ apiVersion, kind }): Right => ({
     ...{ apiVersion, kinds: [kind], verbs: ["list"] },
-    why: "finds out which programs are still in use",
+    why: "determines which code ConfigMaps are still in use",
   })),
 ];
 

@@ -37,7 +37,10 @@ export class ObjectLoop<O extends KubeObject> {
     private readonly ports: LoopPorts,
   ) {
     const failed = (object: string, _failures: number, error: unknown, retryMs: number): void =>
-      ports.log?.warn({ object: `${kind.kind} ${object}`, retryMs, error: errorText(error) }, "comes again");
+      ports.log?.warn(
+        { object: `${kind.kind} ${object}`, retryMs, error: errorText(error) },
+        "failed to reconcile the object; retrying",
+      );
     this.queue = new WorkQueue({ run: (key) => this.look(key), failed }, QUEUE);
   }
 

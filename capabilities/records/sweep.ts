@@ -60,7 +60,10 @@ async function each<R extends RecordObject>(
     try {
       await act(record);
     } catch (error) {
-      log?.warn({ record: describeRef(refOf(record)), error: errorText(error) }, "left for the next sweep");
+      log?.warn(
+        { record: describeRef(refOf(record)), error: errorText(error) },
+        "failed to process the resource; retrying at the next resync",
+      );
     }
   };
   await Promise.all(records.map(one));

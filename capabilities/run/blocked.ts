@@ -23,11 +23,14 @@ export function blockerOf(
 ): string | undefined {
   if (observed.restoring) return "the backup to be restored";
   const basis = foreign.find(({ dependents }) => includes(dependents, group));
-  if (basis) return `${describeRef(basis.ref)} to be out of the way of ${name}`;
+  if (basis)
+    return `the name conflict with ${describeRef(basis.ref)} to be resolved, because it blocks ${name}`;
   const isOwn = (ref: Ref): boolean => ref.kind === "StatefulSet" && ref.name === name;
   const lacking = failed.find(({ ref, dependents }) => isOwn(ref) || includes(dependents, group));
   if (lacking) return `${describeRef(lacking.ref)} to be applied`;
-  return observed.prerequisitesUnknown === true ? `all that ${name} runs on to be applied` : undefined;
+  return observed.prerequisitesUnknown === true
+    ? `the objects that ${name} depends on to be applied`
+    : undefined;
 }
 
 export function isBlocked({ target }: Pick<ObservedInstance, "target">): boolean {

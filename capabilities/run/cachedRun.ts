@@ -94,7 +94,7 @@ function remembering(kube: Kube, cache: Cache): Kube {
 
 class WriteRefused extends Error {
   constructor(what: string) {
-    super(`only looking, not to ${what}`);
+    super(`cannot ${what} during a read-only reconcile`);
     this.name = "WriteRefused";
   }
 }
@@ -182,10 +182,10 @@ export class ReadOnlyRun {
     return new Proxy(agents, {
       get: (target, name) => {
         if (name === "status") return target.status.bind(target);
-        if (name !== "putIntent") return () => refuse(`ask an agent: ${String(name)}`);
+        if (name !== "putIntent") return () => refuse(`call ${String(name)} on an agent`);
         return (...args: Parameters<Agents["putIntent"]>) => {
           const intent: Intent = args[2];
-          return intent.initialised ? target.putIntent(...args) : refuse("tell an intent");
+          return intent.initialised ? target.putIntent(...args) : refuse("send an intent");
         };
       },
     });

@@ -64,7 +64,7 @@ export class Controller {
             error: errorText(error),
           };
           const log = failures < NOISE_MAX ? this.log.warn : this.log.error;
-          log.call(this.log, details, "reconcile failed; comes again");
+          log.call(this.log, details, "failed to reconcile the cluster; retrying");
         },
       },
       QUEUE,
@@ -133,7 +133,8 @@ export class Controller {
       this.more.cachedRuns?.verify(clusters, Date.now());
       this.look(clusters);
       await this.sweepRecords();
-      if (this.failedSweeps > 0) this.log.info({ failures: this.failedSweeps }, "sweeps again");
+      if (this.failedSweeps > 0)
+        this.log.info({ failures: this.failedSweeps }, "resync succeeded after earlier failures");
       this.failedSweeps = 0;
       this.sweeps.ended("done");
       this.hasSwept = true;
@@ -141,7 +142,10 @@ export class Controller {
     } catch (error) {
       this.sweeps.ended(sweepEnd(error));
       this.failedSweeps += 1;
-      this.log.warn({ failures: this.failedSweeps, error: errorText(error) }, "sweep failed");
+      this.log.warn(
+        { failures: this.failedSweeps, error: errorText(error) },
+        "failed to resync the clusters",
+      );
     }
   }
 
