@@ -1,4 +1,4 @@
-/** Every "else" of protocol.md as a scenario: the seed is fixed, the faults are chosen by hand. */
+/** A scenario for every failure branch in protocol.md, each with a fixed seed and fixed faults. */
 import { describe, expect, test } from "vitest";
 import { healthyCluster, leaderOf, newLeader } from "./healthyCluster";
 import { leaversWerePatient } from "./scenarios.membership";
@@ -6,7 +6,7 @@ import type { Member } from "./member";
 import { settle } from "./schedule";
 import type { Simulation } from "./simulation";
 
-/** Commits reach nobody from here on: the leader's binary log grows a tail. */
+/** Blocks replication, so that the leader's binary log grows a tail of unacknowledged transactions. */
 function growTail(sim: Simulation, leader: Member): void {
   for (const { name } of sim.members) if (name !== leader.name) sim.network.block(leader.name, name);
   sim.runUntil("a tail", 300, () => leader.mysqld.waiting >= 3);
@@ -15,14 +15,14 @@ function growTail(sim: Simulation, leader: Member): void {
 const toldBy = (sim: Simulation, { name }: Member): string[] =>
   sim.events.filter(({ member }) => member === name).map(({ event }) => event.what);
 
-describe("the ex-primary", () => {
-  test("killed with a tail nobody acknowledged, it is cut, and gets a new server UUID", () => {
+describe("a former primary", () => {
+  test("discards its unacknowledged transactions after a crash and gets a new server UUID", () => {
     const { sim, leader } = healthyCluster();
     growTail(sim, leader);
     const tail = leader.mysqld.volume.binlog.slice(leader.mysqld.volume.committed);
     const { uuid } = leader.mysqld.volume;
     leader.killMysqld("scenario");
-    sim.run(150); // What was on the wire is lost.
+    sim.run(150); // Data in transit is lost.
     sim.network.heal();
     settle(sim);
     expect(leaderOf(sim)).not.toBe(leader);
@@ -31,7 +31,7 @@ describe("the ex-primary", () => {
     for (const { mysqld } of sim.members) expect(tail.filter((tx) => mysqld.received.holds(tx))).toEqual([]);
   });
 
-  test("cut off, it waits with its tail for as long as that takes, and needs no copy of all data afterwards", () => {
+  test("keeps mysqld stopped throughout a partition, then rewinds without a clone", () => {
     const { sim, leader, followers } = healthyCluster();
     growTail(sim, leader);
     for (const { name } of followers) sim.network.block(name, leader.name);
@@ -45,7 +45,7 @@ describe("the ex-primary", () => {
     expect(toldBy(sim, leader)).not.toContain("Cloned");
   });
 
-  test("where a majority hears no leader it starts uncut; its tail is then the better set, and wins", () => {
+  test("starts without rewinding if a majority has no leader, and wins with its larger GTID set", () => {
     const { sim, leader, followers } = healthyCluster();
     growTail(sim, leader);
     const tail = leader.mysqld.volume.binlog.slice(leader.mysqld.volume.committed);
@@ -60,10 +60,10 @@ describe("the ex-primary", () => {
     for (const { mysqld } of sim.members) expect(tail.filter((tx) => !mysqld.received.holds(tx))).toEqual([]);
   });
 
-  test("started uncut and then outvoted, it is cloned: a cut cannot take back what recovery committed", () => {
+  test("is cloned if it loses the election after crash recovery has committed its unacknowledged transactions", () => {
     const { sim, leader, followers } = healthyCluster();
     growTail(sim, leader);
-    followers[1]?.killPod(12_000); // Nobody is elected without the ex-primary meanwhile.
+    followers[1]?.killPod(12_000); // No election can now succeed without the former primary.
     leader.killMysqld("scenario");
     sim.runUntil("it starts uncut", 11_000, () => leader.durable.uncut && leader.mysqld.up);
     leader.killPod(20_000);
@@ -73,7 +73,7 @@ describe("the ex-primary", () => {
     expect(leader.durable.quarantined).toBe("");
   });
 
-  test("its agent restarted while mysqld was open: fenced, and the term is never resumed", () => {
+  test("is fenced and never resumes its term if its agent restarts while mysqld is writable", () => {
     const { sim, leader } = healthyCluster();
     const { term } = leader.durable;
     leader.killAgent(100);
@@ -86,7 +86,7 @@ describe("the ex-primary", () => {
 });
 
 describe("elections", () => {
-  test("a follower with the better set refuses, and wins", () => {
+  test("the follower with the larger GTID set withholds its vote and wins", () => {
     const { sim, leader, f1, f2 } = healthyCluster();
     sim.network.block(leader.name, f1.name);
     sim.network.block(f1.name, leader.name);
@@ -97,7 +97,7 @@ describe("elections", () => {
     expect(sim.judge.wins.some(({ member }) => member === f1.name && sim.openLeader() !== f1)).toBe(false);
   });
 
-  test("mysqld's death hands over at once: nobody waits for an election timeout", () => {
+  test("a mysqld crash causes a failover without waiting for the election timeout", () => {
     const { sim, leader } = healthyCluster();
     const at = sim.clock.now;
     leader.killMysqld("scenario");
@@ -105,17 +105,17 @@ describe("elections", () => {
     expect(sim.clock.now - at).toBeLessThan(sim.tuning.electionMinMs);
   });
 
-  test("SIGTERM hands over; the clients' commits all end well", () => {
+  test("SIGTERM causes a switchover that interrupts at most one commit per writer", () => {
     const { sim, leader } = healthyCluster();
     const { unknown } = sim.clients;
     leader.shutdown(500);
     sim.runUntil("another opens", 1_500, newLeader(sim, leader));
     expect(toldBy(sim, leaderOf(sim))).toContain("SwitchedOver");
-    expect(sim.clients.unknown - unknown).toBeLessThanOrEqual(3); // At most one for each writer: cut in mid-commit.
+    expect(sim.clients.unknown - unknown).toBeLessThanOrEqual(3); // There are three writers.
     settle(sim);
   });
 
-  test("a leader that hears nobody falls silent: its one-way heartbeats hold off no election", () => {
+  test("a leader that receives no replies steps down, so that its heartbeats do not prevent an election", () => {
     const { sim, leader, followers } = healthyCluster();
     for (const { name } of followers) sim.network.block(name, leader.name);
     sim.runUntil(
@@ -129,7 +129,7 @@ describe("elections", () => {
     settle(sim);
   });
 
-  test("a follower cut off and back again unseats nobody", () => {
+  test("a follower that returns from a partition does not disrupt the leader", () => {
     const { sim, leader, f1 } = healthyCluster();
     const { term } = leader.durable;
     for (const { name } of sim.members)
@@ -144,15 +144,15 @@ describe("elections", () => {
     expect(leader.durable.term).toBe(term);
   });
 
-  test("the whole cluster is restarted: all that was acknowledged is there", () => {
+  test("restarting the entire cluster loses no acknowledged commit", () => {
     const { sim } = healthyCluster();
     const acknowledged = sim.judge.acknowledged.length;
     for (const member of sim.members) member.killPod(300);
-    settle(sim); // The judge looks for each of them.
+    settle(sim); // The invariant checker verifies every commit.
     expect(acknowledged).toBeGreaterThan(20);
   });
 
-  test("five members, two lost: the rest goes on", () => {
+  test("five members keep accepting writes after losing two", () => {
     const { sim, leader, f1 } = healthyCluster({ members: 5 });
     leader.killPod(15_000);
     f1.killPod(15_000);
@@ -165,7 +165,7 @@ describe("elections", () => {
 });
 
 describe("power loss", () => {
-  test("all lose power: the abstainers elect the one who won, and are cloned from it", () => {
+  test("after all members lose power, the replicas re-elect the last leader and clone it", () => {
     const { sim, leader, followers } = healthyCluster();
     for (const member of sim.members) {
       member.killPod(500);
@@ -176,7 +176,7 @@ describe("power loss", () => {
     for (const one of followers) expect(toldBy(sim, one)).toContain("Cloned");
   });
 
-  test("and without that one they elect nobody: only a command may give up what was acknowledged", () => {
+  test("replicas that lost power elect no leader while the last leader is down", () => {
     const { sim, leader, followers } = healthyCluster();
     leader.killPod(60_000);
     for (const one of followers) {
@@ -189,11 +189,11 @@ describe("power loss", () => {
   });
 });
 
-describe("a data directory that was emptied under a member's record", () => {
-  test("its vote makes no leader of who lacks what it had acknowledged", () => {
+describe("a member whose data directory was emptied while its agent state remains", () => {
+  test("does not help to elect a candidate that is missing commits which it had acknowledged", () => {
     const { sim, leader, f1, f2 } = healthyCluster();
     for (const { name } of [leader, f1]) sim.network.block(name, f2.name);
-    sim.run(2_000); // What f2 lacks is acknowledged by f1 alone.
+    sim.run(2_000); // Only f1 acknowledges these commits.
     leader.killPod(20_000);
     f1.killPod(500);
     f1.emptyData();
@@ -204,7 +204,7 @@ describe("a data directory that was emptied under a member's record", () => {
     expect(toldBy(sim, f1)).toContain("Cloned");
   });
 
-  test("a former leader is cloned, and needs not be heard for that", () => {
+  test("is replaced and cloned if it was the leader", () => {
     const { sim, leader } = healthyCluster();
     leader.killPod(500);
     leader.emptyData();
@@ -215,7 +215,7 @@ describe("a data directory that was emptied under a member's record", () => {
 });
 
 describe("promotion and clones", () => {
-  test("a drain that fails hands over to another member", () => {
+  test("a new leader that fails to apply its relay log transfers leadership to another member", () => {
     const { sim, leader, f1 } = healthyCluster();
     f1.failing.add("drain");
     leader.post({ type: "transfer", to: f1.name, reason: "asked for" });
@@ -228,7 +228,7 @@ describe("promotion and clones", () => {
     settle(sim);
   });
 
-  test("an interrupted clone is begun again", () => {
+  test("an interrupted clone is restarted", () => {
     const { sim, f1 } = healthyCluster();
     f1.post({ type: "rebuild" });
     sim.runUntil("its data is gone", 2_000, () => f1.mysqld.volume.broken);
@@ -238,9 +238,9 @@ describe("promotion and clones", () => {
     expect(f1.durable).toMatchObject({ cloning: false, abstain: false });
   });
 
-  test("a mysqld whose end is told before its last answer is started again", () => {
+  test("mysqld is restarted if its exit is reported before its last response", () => {
     const { sim, leader, f1, f2 } = healthyCluster();
-    for (const { name } of [leader, f2]) sim.network.block(f1.name, name); // No donor: it is to go on as it is.
+    for (const { name } of [leader, f2]) sim.network.block(f1.name, name); // Without a donor, f1 must keep its data.
     f1.post({ type: "rebuild" });
     f1.mysqld.stoppedUntil = sim.clock.now + 900;
     sim.run(600);
@@ -250,7 +250,7 @@ describe("promotion and clones", () => {
     settle(sim);
   });
 
-  test("a slice written late by a former leader is not written", () => {
+  test("a former leader's delayed EndpointSlice update does not overwrite a newer one", () => {
     const { sim, leader } = healthyCluster();
     sim.apiDownUntil = sim.clock.now + 6_000;
     leader.killMysqld("scenario");
@@ -263,10 +263,10 @@ describe("promotion and clones", () => {
     expect(sim.slice).toMatchObject({ member, term });
   });
 
-  test("what someone wrote on a replica is quarantined and serves no reads, until a rebuild", () => {
+  test("a replica with errant transactions is quarantined and serves no reads until it is rebuilt", () => {
     const { sim, leader, f1, f2 } = healthyCluster();
     f1.mysqld.foreignWrite();
-    for (const { name } of [leader, f2]) sim.network.block(f1.name, name); // Else its set is the better one.
+    for (const { name } of [leader, f2]) sim.network.block(f1.name, name); // Otherwise f1 would win with its larger GTID set.
     leader.post({ type: "transfer", to: f2.name, reason: "asked for" });
     sim.runUntil("it opens", 3_000, () => sim.openLeader() === f2);
     sim.network.heal();
@@ -278,7 +278,7 @@ describe("promotion and clones", () => {
     expect(f1.durable.quarantined).toBe("");
   });
 
-  test("what someone writes on a replica is found while its leader leads on", () => {
+  test("errant transactions on a replica are detected without a change of leader", () => {
     const { sim, leader, f1, f2 } = healthyCluster();
     f1.mysqld.foreignWrite();
     sim.runUntil("it is found", 2_000, () => f1.durable.quarantined !== "");
@@ -291,10 +291,10 @@ describe("promotion and clones", () => {
     expect(f1.durable.quarantined).toBe("");
   });
 
-  test("by policy it is rebuilt without being asked, and the next time only after an hour", () => {
+  test("onDivergence: rebuild rebuilds a diverged replica automatically, but not twice within an hour", () => {
     const { sim, f1 } = healthyCluster();
     sim.controller.rebuildDiverged = true;
-    sim.run(3_000); // The intent comes.
+    sim.run(3_000); // Wait for the new intent to arrive.
     f1.mysqld.foreignWrite();
     sim.runUntil("it is found", 2_000, () => f1.durable.quarantined !== "");
     settle(sim);
@@ -306,7 +306,7 @@ describe("promotion and clones", () => {
     expect(f1.durable).toMatchObject({ quarantined: expect.stringContaining(":") as string, cloning: false });
   });
 
-  test("an acknowledgement lost with its connection: a nudge brings the commit home", () => {
+  test("a nudge row releases a commit whose acknowledgement was lost with its connection", () => {
     const { sim, leader, followers } = healthyCluster();
     for (const { name } of followers) sim.network.block(name, leader.name);
     sim.runUntil("a commit waits", 200, () => leader.mysqld.waiting > 0);
@@ -324,16 +324,14 @@ describe("promotion and clones", () => {
 describe("a machine that is short of CPU", () => {
   const SETTLED_MS = 1_500;
 
-  /**
-   * The leader's agent does not run for so many of the shortest election timeouts, then for a while it does.
-   */
+  /** Suspends the leader's agent for `times` minimum election timeouts, then lets it run for one more. */
   function stall(sim: Simulation, leader: Member, times: number): void {
     const { electionMinMs } = sim.wantedTuning;
     leader.stalledUntil = sim.clock.now + times * electionMinMs;
     sim.run((times + 1) * electionMinMs);
   }
 
-  test("heartbeats that come late make the others patient: then a longer stall costs no election", () => {
+  test("late heartbeats extend the followers' timeouts, so that a longer stall causes no election", () => {
     const { sim, leader } = healthyCluster();
     sim.wantedTuning = sim.tuningFor(2_000);
     sim.run(SETTLED_MS);
@@ -342,7 +340,7 @@ describe("a machine that is short of CPU", () => {
     expect(sim.judge.wins).toHaveLength(1);
   });
 
-  test("while a pod starts, the leader is given time at once: nobody could be elected without it", () => {
+  test("the timeout is extended immediately while a pod is down and no election could succeed without the leader", () => {
     const { sim, leader, followers } = healthyCluster();
     sim.wantedTuning = sim.tuningFor(2_000);
     sim.run(SETTLED_MS);
@@ -351,17 +349,17 @@ describe("a machine that is short of CPU", () => {
     stall(sim, leader, 3);
     expect(leaderOf(sim)).toBe(leader);
     expect(sim.judge.wins).toHaveLength(1);
-    // Lost for good when the other is back: no slower than ever.
+    // Once the pod is back, a failover must be as fast as usual.
     sim.run(10_000);
     leader.killPod(60_000);
     sim.runUntil("another leads", 4_000, newLeader(sim, leader));
   });
 
-  test("I7: two who were patient leave one right after the other, and their leader is cut off from the rest", () => {
+  test("I7: the lease stays safe when two voters with long timeouts are removed and the leader is partitioned", () => {
     for (let seed = 1; seed <= 10; seed++) leaversWerePatient({ seed });
   });
 
-  test("one that was never late has no such time", () => {
+  test("a leader whose heartbeats were never late gets no extended timeout", () => {
     const { sim, leader } = healthyCluster();
     sim.wantedTuning = sim.tuningFor(2_000);
     sim.run(SETTLED_MS);

@@ -1,6 +1,6 @@
 /**
- * One schedule: a first primary, faults, healing, rest. The verdict is a sentence or nothing; a failing one
- * is shrunk.
+ * Runs one schedule: elects a primary, injects faults, heals them and waits for the cluster to settle. A
+ * failing schedule can be shrunk.
  */
 import { faultsFor, healAll, inject, type Fault } from "./faults";
 import type { Shape } from "./controller";
@@ -11,34 +11,34 @@ import { Simulation, type SimulationOptions } from "./simulation";
 const FIRST_PRIMARY_MS = 20_000;
 const SPAN_MS = 4_500;
 /**
- * Seeds up to here stand in docs/figures/simulation.json, and go on to mean what they did. Those above lose
- * semi-sync and data directories, too, break a second time what has healed, and have each lease looked at
+ * Seeds up to this one are recorded in docs/figures/simulation.json and must keep their schedules. Higher
+ * seeds also lose semi-sync and data directories, may have a second round of faults, and check every lease
  * after every step.
  */
 export const ON_RECORD = 413_750;
-/** protocol.md promises about a second; this is the bound beyond which something hangs. */
+/** protocol.md promises about a second. Exceeding this limit indicates a hang. */
 const REST_LIMIT_MS = 25_000;
 
 export interface Verdict {
   readonly seed: number;
-  /** What went wrong. */
+  /** Undefined if the schedule passed. */
   readonly failure: string | undefined;
   readonly faults: readonly Fault[];
   readonly acknowledged: number;
-  /** Of these, what a lossy cluster has lost. */
+  /** The number of acknowledged commits that an asynchronous cluster lost. */
   readonly lost: number;
   readonly terms: number;
-  /** Simulated ms from healing to rest. */
+  /** The simulated time from healing until the cluster settled. */
   readonly restMs: number;
   readonly checks: number;
-  /** Configurations that leaders made; members that went on alone. */
+  /** The numbers of configuration changes and quorum recoveries. */
   readonly changes: number;
   readonly recoveries: number;
 }
 
 type Options = Omit<SimulationOptions, "seed"> & { readonly faults?: readonly Fault[] };
 
-/** Of every kind of cluster some, three voters most often. */
+/** Covers every kind of cluster, with three voters as the most common. */
 const SHAPES: readonly (readonly [weight: number, Shape])[] = [
   [44, { voters: 3 }],
   [8, { voters: 5 }],
@@ -94,14 +94,16 @@ export function runSchedule(seed: number, options: Options = {}): Verdict {
   };
 }
 
-/** In each fourth schedule trouble comes back: a cluster that has healed is as good as a new one. */
+/**
+ * A quarter of the schedules get a second round, because a healed cluster must be as resilient as a new one.
+ */
 function secondRound(random: Random, members: number): Fault[] {
   return random.odds(0.25)
     ? faultsFor(random, members, { spanMs: SPAN_MS, isNew: true }).map((fault) => ({ ...fault, round: 1 }))
     : [];
 }
 
-/** Runs the faults, round after round; the longest time from healing to rest, simulated ms. */
+/** Runs all rounds, and returns the longest settling time in simulated milliseconds. */
 function runFaults(sim: Simulation, faults: readonly Fault[]): number {
   sim.runUntil("the first primary is open", FIRST_PRIMARY_MS, () => sim.openLeader() !== undefined);
   const rounds = 1 + Math.max(0, ...faults.map(({ round = 0 }) => round));
@@ -114,7 +116,7 @@ function runFaults(sim: Simulation, faults: readonly Fault[]): number {
   return Math.max(...rests);
 }
 
-/** One round of faults, until all is well again. */
+/** Runs one round of faults and waits for the cluster to settle. */
 function runRound(sim: Simulation, faults: readonly Fault[]): number {
   sim.clients.paused = false;
   const start = sim.clock.now;
@@ -124,7 +126,10 @@ function runRound(sim: Simulation, faults: readonly Fault[]): number {
   return settle(sim);
 }
 
-/** Liveness: after healing there is an open primary that takes writes, all follow it, and all are equal. */
+/**
+ * Checks liveness: after healing, a primary accepts writes, and all members replicate from it and have the
+ * same data.
+ */
 export function settle(sim: Simulation): number {
   const from = sim.clock.now;
   const { ok } = sim.clients;
@@ -157,12 +162,10 @@ export function settle(sim: Simulation): number {
   return restMs;
 }
 
-/** Those of the wanted that hold data. */
+/** Lists the desired members other than the witness. */
 const dataMembers = (sim: Simulation): Member[] => sim.wanted.filter(({ dataless }) => !dataless);
 
-/**
- * Leaves out what the failure does not need. The first words of the failure say whether it is the same one.
- */
+/** Removes the faults that are not needed to reproduce the failure, which is identified by its prefix. */
 export function shrink(verdict: Verdict, options: Options = {}): Verdict {
   const same = ({ failure }: Verdict): boolean => failure?.slice(0, 3) === verdict.failure?.slice(0, 3);
   let best = verdict;
@@ -174,7 +177,7 @@ export function shrink(verdict: Verdict, options: Options = {}): Verdict {
   return best;
 }
 
-/** The last lines of the story of a failing schedule. */
+/** Replays the schedule and returns the last lines of its trace. */
 export function transcript(verdict: Verdict, options: Options = {}, lines = 120): string {
   const story: string[] = [];
   runSchedule(verdict.seed, { ...options, faults: verdict.faults, log: (line) => story.push(line) });

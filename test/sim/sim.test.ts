@@ -1,14 +1,14 @@
 /**
- * Many small clusters full of trouble (protocol.md, Verification). A failure prints its seed, what is
- * left of its faults after shrinking, and the story: `npm run sim -- --seed N` tells it again. The seeds are
- * fixed, and few: CI runs `make sim` from the first on; what nobody has seen before is looked for by hand.
+ * Runs random fault schedules on small clusters (protocol.md, Verification). A failure prints its seed, its
+ * shrunk faults and its trace, and `npm run sim -- --seed N` replays it. These tests use a few fixed seeds.
+ * CI runs `make sim` from the first seed, and new seeds are explored in manual runs.
  */
 import { expect, test } from "vitest";
 import ledger from "../../docs/figures/simulation.json";
 import { ON_RECORD, runSchedule, shrink, transcript, type Verdict } from "./schedule";
 
 const FIXED = 100;
-/** Of those above what is on record, which are harder: `make sim` comes that far only by hand. */
+/** Seeds above the recorded range have harder schedules, which only manual runs of `make sim` reach. */
 const HARDER = 150;
 
 function explain(verdict: Verdict): string {
@@ -29,16 +29,16 @@ function holds(from: number, count: number): { acknowledged: number; terms: numb
 
 test("I1-I12 and liveness hold over fixed schedules", () => {
   const { acknowledged, terms } = holds(1, FIXED);
-  // The schedules were no walk in the park: writes went through, and leadership changed in most of them.
+  // The schedules must be meaningful: writes succeed, and the leader changes in most of them.
   expect(acknowledged).toBeGreaterThan(FIXED * 50);
   expect(terms).toBeGreaterThan(FIXED * 2);
 });
 
-test("and over harder ones", () => {
+test("the invariants and liveness hold over the harder schedules above the recorded seeds", () => {
   expect(holds(ON_RECORD + 1, HARDER).terms).toBeGreaterThan(HARDER * 2);
 });
 
-test("a schedule that fails is told by the faults that it needs", () => {
+test("shrinks a failing schedule to the faults needed to reproduce it", () => {
   const broken = { bugs: new Set(["setAcksIgnored"] as const) };
   const fails = ({ failure, faults }: Verdict): boolean => failure !== undefined && faults.length > 3;
   let failing = runSchedule(1, broken);
@@ -56,7 +56,7 @@ test("a schedule that fails is told by the faults that it needs", () => {
   expect(transcript(least, broken)).toContain("FAULT");
 });
 
-test("what once failed in a recorded run holds", () => {
+test("every seed that failed in a recorded run now passes", () => {
   const seeds = ledger.runs.flatMap(({ failures }) => failures.map(({ seed }) => seed));
   expect(seeds.length).toBeGreaterThan(0);
   for (const seed of seeds) {
@@ -65,7 +65,7 @@ test("what once failed in a recorded run holds", () => {
   }
 });
 
-test("the same seed tells the same story", () => {
+test("the same seed produces the same trace", () => {
   const verdict = runSchedule(7);
   expect(transcript(verdict)).toBe(transcript(verdict));
   expect(runSchedule(7)).toEqual(verdict);

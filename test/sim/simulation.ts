@@ -1,6 +1,6 @@
 /**
- * N pods, a network, an API server with one slice, and clients, in true time from one seed. Everything that
- * happens runs by one clock; the judge looks on.
+ * A deterministic simulation of pods, a network, an API server with one EndpointSlice, and clients. One seed
+ * and one clock drive everything, and the invariant checker observes every step.
  */
 import * as raft from "../../agent/raft";
 import type { Action, Event, Message, State, Step, Tuning } from "../../agent/raft";
@@ -19,24 +19,24 @@ import type { Bug } from "./verbHost";
 
 export interface SimulationOptions {
   readonly seed: number;
-  /** Data voters at first, where `shape` does not say more. */
+  /** The initial number of data voters, unless `shape` is given. */
   readonly members?: number;
   readonly shape?: Shape;
   readonly core?: Core;
   readonly bugs?: ReadonlySet<Bug>;
-  /** Changes what the agents believe about time (a mutant does). */
+  /** Lets a mutant change the agents' timing. */
   readonly retune?: (tuning: Tuning) => Tuning;
-  /** Receives a line per event; undefined = quick. */
+  /** Receives a line per event. The simulation is faster without it. */
   readonly log?: (line: string) => void;
-  /** Commits are to be held in two zones. */
+  /** Requires commits to be stored in two zones. */
   readonly zones?: raft.ZoneRule;
-  /** Commits wait for no replica. */
+  /** Selects asynchronous replication. */
   readonly lossy?: { readonly waitMs: number };
-  /** ms between a writer's attempts. */
+  /** The average pause between a writer's attempts. */
   readonly writeEveryMs?: number;
 }
 
-/** So many steps at most; more is a loop. */
+/** More steps than this indicate an infinite loop. */
 const TICKS_MAX = 600_000;
 
 export class Simulation implements Environment {
@@ -45,9 +45,9 @@ export class Simulation implements Environment {
   readonly network: Network;
   readonly core: Core;
   readonly bugs: ReadonlySet<Bug>;
-  /** What a process begins with, before it has received an intent. */
+  /** The timing that an agent uses until it receives an intent. */
   readonly tuning: Tuning;
-  /** What the cluster's spec says now. */
+  /** The timing in the cluster's current spec. */
   wantedTuning: Tuning;
   readonly tuningFor: (electionTimeoutMs: number) => Tuning;
   readonly controller: Controller;
@@ -56,27 +56,30 @@ export class Simulation implements Environment {
   readonly judge: Judge;
   readonly clients: Clients;
   readonly trace: ((line: string) => void) | undefined;
-  /** The primary's EndpointSlice: who, in which term, and the resourceVersion. */
+  /** The primary's EndpointSlice. `version` is its resourceVersion. */
   slice = { member: "", term: 0, version: 0, clusterId: "" };
   apiDownUntil = 0;
-  /** The events that people see. */
+  /** The user-visible events. */
   readonly events: { readonly member: string; readonly at: number; readonly event: raft.Announcement }[] = [];
   ticks = 0;
-  /** Volumes wiped or cut by power so far, and recoveries after the loss of a majority. */
+  /** Counts wiped volumes, power losses and quorum recoveries. */
   losses = 0;
-  /** A clock has jumped: leases prove nothing from here on (I7); all else must hold. */
+  /** After a clock jump, leases (I7) are no longer checked. All other invariants must still hold. */
   clocksJumped = false;
-  /** Leases are looked at after every step, not only when a client writes. */
+  /** Leases are checked after every step, not only when a client writes. */
   isWatched = true;
-  /** An operator reads the events (faults.ts). */
+  /** The simulated administrator (faults.ts) has been started. */
   hasOperator = false;
   /**
-   * Written where nobody should write, or acknowledged by a primary without semi-sync: promised to nobody.
+   * Transactions without a durability guarantee: errant writes, and commits on a primary that lost semi-sync.
    */
   readonly foreign: Tx[] = [];
-  /** Set by a scenario: ms until a message arrives, Infinity = lost, undefined = as the network likes. */
+  /**
+   * Lets a scenario set a message's delay in milliseconds. Infinity drops it, and undefined defers to the
+   * network.
+   */
   carry: ((message: Message, from: Member, to: Member) => number | undefined) | undefined;
-  /** Set by a scenario: called when a verb begins. */
+  /** Lets a scenario observe the start of each mysqld action. */
   began: ((member: Member, verb: raft.VerbName) => void) | undefined;
 
   constructor(options: SimulationOptions) {
@@ -131,7 +134,6 @@ export class Simulation implements Environment {
     return found;
   }
 
-  /** Pods the intent wants. */
   get wanted(): Member[] {
     return this.members.filter(({ name }) => this.controller.wants(name) !== undefined);
   }
@@ -143,7 +145,7 @@ export class Simulation implements Environment {
     return configs.sort((a, b) => b.term - a.term || b.version - a.version)[0];
   }
 
-  /** A leader is at a change of the configuration. */
+  /** Returns true while a leader is changing the configuration. */
   isChanging(): boolean {
     return this.members.some(({ agent }) => {
       const role = agent?.state.role;
@@ -153,7 +155,7 @@ export class Simulation implements Environment {
     });
   }
 
-  /** An open leader has heard every voter a moment ago. */
+  /** Returns true if a writable leader has recently received a reply from every voter. */
   hearsAll(): boolean {
     const leader = this.openLeader();
     const role = leader?.agent?.state.role;
@@ -165,7 +167,7 @@ export class Simulation implements Environment {
     );
   }
 
-  /** Where the instances are, if this leader says that each of its commits is held in two zones. */
+  /** Returns each instance's zone, if this leader reports that its commits are stored in two zones. */
   private zonesKeptBy({ agent }: Member): raft.ZoneRule["of"] | undefined {
     const isKept = agent && raft.secondZoneOf(agent.state, agent.localNow)?.is === "kept";
     return isKept === true ? agent?.state.intent?.zones?.of : undefined;
@@ -193,7 +195,7 @@ export class Simulation implements Environment {
     while (this.clock.tick(limit)) this.count();
   }
 
-  /** @throws Error when it has not come true within `limitMs` of simulated time. */
+  /** Throws if the condition does not hold within `limitMs` of simulated time. */
   runUntil(what: string, limitMs: number, holds: () => boolean): void {
     if (!this.reaches(limitMs, holds)) throw new Error(`not within ${limitMs} simulated ms: ${what}`);
   }
@@ -248,14 +250,14 @@ export class Simulation implements Environment {
       this.clock.after(delay, () => this.network.up(from, name) && target.receive(message));
   }
 
-  /** Reads the term, gives up if it is higher, writes with the version it read. */
+  /** Updates the slice with optimistic concurrency, unless it already has a higher term. */
   publish(member: string, term: number, as = this.member(member).durable): void {
     const { random, clock } = this;
     clock.after(random.between(1, 40), () => {
       if (clock.now < this.apiDownUntil) return this.publish(member, term, as);
       const { version } = this.slice;
       const { clusterId, former } = as;
-      // A slice of another cluster is only written over by the one that knows it as its past.
+      // Only a cluster that was recovered from the slice's cluster may overwrite it.
       const other = this.slice.clusterId !== "" && this.slice.clusterId !== clusterId;
       if (other ? !former.includes(this.slice.clusterId) : this.slice.term > term) return;
       clock.after(random.between(1, 60), () => {
@@ -267,9 +269,9 @@ export class Simulation implements Environment {
     });
   }
 
-  // ------------------------------------------------------------ looking
+  // ------------------------------------------------------------ inspection
 
-  /** The member that leads and is open, if there is exactly one in the newest term. */
+  /** Returns the leader that accepts writes, if there is exactly one. */
   openLeader(): Member | undefined {
     const open = this.members.filter(({ agent, mysqld, durable }) => {
       const role = agent?.state.role;
@@ -279,14 +281,17 @@ export class Simulation implements Environment {
     return open.length === 1 ? open[0] : undefined;
   }
 
-  /** I7 of all who would let clients in now, whether one comes or not. */
+  /** Checks I7 for every member that would accept a client, even if no client connects. */
   assertLeases(): void {
     if (!this.isWatched) return;
     for (const { name, mysqld } of this.members)
       if (mysqld.openForWrites && mysqld.stoppedUntil <= this.clock.now) this.judge.served(name);
   }
 
-  /** Everyone follows the open leader, and nothing waits anywhere. Says what is missing. */
+  /**
+   * Returns undefined if all members replicate from a writable leader and no change is pending, or else the
+   * reason.
+   */
   whyUnsettled(): string | undefined {
     const leader = this.openLeader();
     if (leader === undefined) return `no open primary (${this.describe()})`;
@@ -300,7 +305,6 @@ export class Simulation implements Environment {
     return this.slice.member === leader.name ? undefined : `the slice says ${this.slice.member}`;
   }
 
-  /** Why the member does not follow the leader as it should. */
   private lags(member: Member, leader: Member, term: number): string | undefined {
     if (member === leader || member.dataless) return undefined;
     const { mysqld, durable } = member;
@@ -325,7 +329,7 @@ export class Simulation implements Environment {
     return this.inConfiguration(leader, member) && !isSilent;
   }
 
-  /** What the configuration lacks of what is wanted. */
+  /** Compares the leader's configuration with the desired members. */
   private unlikeWanted({ durable, mysqld, agent }: Member): string | undefined {
     const { config } = durable;
     const wanted = this.wanted.filter(({ name }) => this.controller.wants(name)?.role !== "learner");
@@ -367,7 +371,7 @@ export class Simulation implements Environment {
 const isHeartbeat = ({ type }: Message): boolean => type === "heartbeat" || type === "heartbeatReply";
 const isChatter = (event: Event): boolean => event.type === "message" && isHeartbeat(event.message);
 
-/** GTIDs with their source's first four digits: enough to tell them apart by eye. */
+/** A JSON replacer that omits bulky fields and shortens UUIDs to four digits. */
 const brief = (_key: string, value: unknown): unknown => {
   if (
     _key === "knownUuids" ||

@@ -1,4 +1,4 @@
-/** What many schedules came to. */
+/** Aggregates the results of many schedules. */
 import type { FaultKind } from "./faults";
 import type { Verdict } from "./schedule";
 
@@ -7,10 +7,10 @@ export interface Failure {
   readonly failure: string;
 }
 
-/** Rests are whole multiples of the simulation's look-around. */
+/** Settling times are multiples of the simulation's polling interval. */
 const BUCKET_MS = 25;
 
-/** Plain data: it travels between processes. */
+/** Contains only plain data, because it is sent between processes. */
 export interface Tally {
   schedules: number;
   acknowledged: number;
@@ -19,7 +19,7 @@ export interface Tally {
   changes: number;
   recoveries: number;
   faults: Partial<Record<FaultKind, number>>;
-  /** Number of schedules by the time from healing to rest, in 25 ms. */
+  /** A histogram of settling times, in 25 ms buckets. */
   rests: Record<number, number>;
   failures: Failure[];
 }
@@ -56,7 +56,7 @@ export function add(to: Tally, more: Tally): void {
   to.failures.push(...more.failures);
 }
 
-/** Lines for people: counts, rates, faults by kind, failures by kind. */
+/** Formats counts, rates, faults by kind and failures by kind. */
 export function summary(tally: Tally, seconds: number): string[] {
   const { schedules, acknowledged, terms, checks, changes, recoveries, failures } = tally;
   const faults = Object.entries(tally.faults).sort(([, a], [, b]) => b - a);

@@ -1,4 +1,4 @@
-/** What the judge of the simulation may know. */
+/** The simulation state that the invariant checker may read. */
 import type { Durable } from "../../agent/raft";
 import type { Tx } from "./gtids";
 import type { Mysqld } from "./mysqld";
@@ -7,18 +7,17 @@ export interface Truth {
   now(): number;
   mysqld(member: string): Mysqld;
   durable(member: string): Durable;
-  /** True time until which the member's lease holds, as it told its supervisor. */
+  /** Returns the true time at which the member's lease expires, as reported to its supervisor. */
   leaseUntil(member: string): number;
-  /** The cluster as the controller knows it. */
+  /** Returns the cluster ID that the controller knows. */
   clusterId(): string;
   fenceMs: number;
-  /** The members that have these ids now. */
   inConfiguration(ids: readonly string[]): readonly { readonly name: string; readonly durable: Durable }[];
   clocksJumped(): boolean;
-  /** Where the instances are, if the leader says that each of its commits is held in two zones. */
+  /** Returns each instance's zone, if the leader reports that its commits are stored in two zones. */
   zonesKeptBy(member: string): Readonly<Record<string, string>> | undefined;
-  /** An event names it as discarded. */
+  /** Returns true if an event has reported the transaction as discarded. */
   isNamed(tx: Tx): boolean;
-  /** No data was lost, by wiping, power or recovery. */
+  /** Returns true if no data has been lost to a wiped volume, a power loss or a quorum recovery. */
   intact(): boolean;
 }

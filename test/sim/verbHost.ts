@@ -1,10 +1,10 @@
-/** What the verbs on the model of mysqld work with, and how they end. */
+/** The dependencies and results of actions on the mysqld model. */
 import type { Event, Term, VerbEvent } from "../../agent/raft";
 import type { Mysqld } from "./mysqld";
 import type { Random } from "./random";
 import type { Environment } from "./replication";
 
-/** Ways to break what the port or the runner promises; mutants.ts proves that each is noticed. */
+/** Ways to break a guarantee of the mysqld port or the runner. mutants.ts checks that each is detected. */
 export type Bug =
   | "readsBeforeStop"
   | "skipsBarrier"
@@ -34,15 +34,15 @@ export interface VerbHost {
   /** SIGKILL mysqld, as the fence does. */
   kill(): void;
   instanceOf(memberId: string): string;
-  /** Told before the verb's end is known to the agent. */
+  /** Called before the agent learns that the action has finished. */
   onFollowed(target: { readonly name: string; readonly term: Term }): void;
   onOpened(term: Term): void;
   onExcluded(member: string, out: boolean): void;
-  /** @throws DataLost */
+  /** @throws SimulatedDataLossError */
   assertData(): void;
 }
 
-/** `receiverLost`: how `follow` ends where only a clone helps. */
+/** `follow` finishes with `receiverLost` if the member needs a clone. */
 export type Ended = VerbEvent | Extract<Event, { type: "receiverLost" }>;
 export type Wait = number | (() => boolean);
 export type Program = Generator<Wait, readonly Ended[], void>;

@@ -1,6 +1,6 @@
 /**
- * The verbs on the model of mysqld: each a little program that yields what it waits for, ms or a condition.
- * Between two statements anything may happen: the agent stalls or dies, mysqld dies, the term moves on.
+ * Implements the mysqld actions on the model. Each is a generator that yields a delay in milliseconds or a
+ * condition. Between two statements, the agent may stall or die, mysqld may die, or the term may change.
  */
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import { errantOf } from "../../agent/replication/gtidSets";
@@ -12,7 +12,7 @@ import type { Random } from "./random";
 import { disarm, follow } from "./follow";
 import { VerbFailure, type Ended, type Program, type VerbHost, type Wait } from "./verbHost";
 
-/** Those bound to no term and able to run without mysqld. */
+/** These actions survive a change of term and can run without mysqld. */
 export const UNBOUND: ReadonlySet<VerbName> = new Set(["startMysqld", "rewind", "clone", "fence"]);
 
 // oxlint-disable-next-line complexity -- one line for each verb
@@ -73,7 +73,7 @@ function* startMysqld({ mysqld, random, now, assertData }: VerbHost): Program {
     mysqld.boot();
   }
   yield random.between(1, 5);
-  yield () => mysqld.stoppedUntil <= now(); // One that ran already may not answer yet.
+  yield () => mysqld.stoppedUntil <= now(); // An already running mysqld may be suspended.
   return [ready(mysqld)];
 }
 
@@ -149,9 +149,7 @@ function* arm(host: VerbHost, term: Term, k: number): Program {
   return [{ type: "armed", term }];
 }
 
-/**
- * Semi-sync that gives up: after a timeout, or when nobody is connected (wait_no_replica=OFF). Mutants only.
- */
+/** For mutants: disables semi-sync after a timeout, or when no replica is connected (wait_no_replica=OFF). */
 function switchesOff(host: Pick<VerbHost, "mysqld" | "env" | "bugs">, committed: number): void {
   const { mysqld, env, bugs } = host;
   env.clock.after(600, () => {
@@ -169,7 +167,7 @@ function* barrier({ mysqld, random, bugs }: VerbHost, term: Term, clusterId: str
   yield random.between(0.2, 2);
   yield () => !mysqld.full;
   const tx = newTx(clusterId, term, "barrier");
-  if (bugs.has("skipsBarrier") || mysqld.received.has(tx.gtid)) return [{ type: "barrierAcked", term }]; // MySQL skips a known GTID, says OK.
+  if (bugs.has("skipsBarrier") || mysqld.received.has(tx.gtid)) return [{ type: "barrierAcked", term }]; // MySQL skips a known GTID and returns OK.
   mysqld.append(tx);
   yield* committed(mysqld, tx);
   return [{ type: "barrierAcked", term }];
@@ -212,7 +210,7 @@ function* rewind({ mysqld, random, bugs, assertData }: VerbHost, term: Term, ele
   const inEngine = first < 0 ? [] : volume.binlog.slice(first, volume.committed).filter(lacks);
   if (inEngine.length > 0) {
     yield random.between(100, 600);
-    mysqld.boot(); // The detector: gtid_executed still has them.
+    mysqld.boot(); // gtid_executed reveals that the engine had committed them.
     return [ready(mysqld), { type: "rewound", term, result: "committed", errant: names(inEngine) }];
   }
   volume.binlog.splice(volume.binlog.length - cut.length);
@@ -229,7 +227,7 @@ const names = (list: readonly Tx[]): string =>
 function* clone(host: VerbHost, term: Term, verb: Extract<Verb, { verb: "clone" }>): Program {
   const { mysqld, random, env, kill, instanceOf, bugs } = host;
   const { donor } = verb;
-  const { binlog, relay } = mysqld.volume; // Recovery commits all of it before the clone looks.
+  const { binlog, relay } = mysqld.volume; // Crash recovery commits all of this before the clone checks it.
   const gtids = errantOf(names([...binlog, ...relay]), { ...verb, term });
   const news: VerbEvent[] = gtids === "" ? [] : [{ type: "discarded", term, gtids, kept: "" }];
   const source = env.mysqldOf(instanceOf(donor));
@@ -239,7 +237,7 @@ function* clone(host: VerbHost, term: Term, verb: Extract<Verb, { verb: "clone" 
     network.up(mysqld.name, instanceOf(donor)) && network.up(instanceOf(donor), mysqld.name);
   if (source === undefined || !source.up || source === mysqld || !reachable())
     return yield* spare(host, term);
-  // Its volume may have been emptied since the leader named it.
+  // The donor's volume may have been emptied since the leader chose it.
   const whole = !mysqld.volume.broken;
   const common = whole ? subtractText(names([...binlog, ...relay]), gtids) : "";
   const given = names(source.volume.binlog.slice(0, source.volume.committed));
@@ -260,7 +258,7 @@ function* clone(host: VerbHost, term: Term, verb: Extract<Verb, { verb: "clone" 
   return [...news, ...inAnyOrder(random, [ready(mysqld), { type: "cloned", term, complete }])];
 }
 
-/** No donor: what is there was started, and stays. */
+/** Without a donor, starts mysqld on the existing data. */
 function* spare(host: VerbHost, term: Term): Program {
   const { mysqld, random } = host;
   if (mysqld.volume.broken) throw new VerbFailure("no donor");

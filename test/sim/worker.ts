@@ -1,4 +1,4 @@
-/** One process of a long run: takes ranges of seeds, answers with what they came to (processes.ts). */
+/** A worker of workerPool.ts, which receives seed ranges and replies with their totals. */
 import { sleep } from "../../agent/sleep";
 import { runSchedule } from "./schedule";
 import { emptyTally, note } from "./tally";
@@ -8,14 +8,16 @@ export interface Range {
   readonly count: number;
 }
 
-/** As long as a neighbour keeps a core: what runs beside has to queue. */
+/**
+ * The worker runs this long between sleeps, so that other processes must queue as behind a noisy neighbour.
+ */
 const SLICE_MS = 40;
 const SHARE_MIN = 0.01;
 
-/** Share of a core's time to take, as the parent said last. */
+/** The fraction of a core to use, as last set by the parent. */
 let share = 1;
 
-// A terminal tells the whole group: the parent decides, and what is under way is finished.
+// A terminal signals the entire process group. The parent handles the signal, and this batch finishes.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => undefined);
 
 process.on("message", (message: Range | number) => {

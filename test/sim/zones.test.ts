@@ -1,4 +1,4 @@
-/** Commits that are held in two zones (protocol.md, Zones): the loss of either loses none. */
+/** Commits that are stored in two zones (protocol.md, Zones) must survive the loss of either zone. */
 import { describe, expect, test } from "vitest";
 import type { ZoneRule } from "../../agent/raft";
 import { healthyCluster, newLeader } from "./healthyCluster";
@@ -8,13 +8,13 @@ import type { Simulation } from "./simulation";
 
 const SEEDS = 25;
 
-/** The first `near` instances in one zone, the others in another. */
+/** Puts the first `firstZoneSize` instances in one zone and the rest in another. */
 const split = (rule: ZoneRule["rule"], near: number, all = 7): ZoneRule => ({
   rule,
   of: Object.fromEntries(Array.from({ length: all }, (_, i) => [`m-${i}`, i < near ? "a" : "b"])),
 });
 
-describe("I13 holds under faults, and the cluster comes to rest", () => {
+describe("a two-zone cluster maintains I13 under faults and recovers", () => {
   test.each([
     ["two and one", 3, 2, "required"],
     ["two and one, preferred", 3, 2, "preferred"],
@@ -29,7 +29,7 @@ describe("I13 holds under faults, and the cluster comes to rest", () => {
   });
 });
 
-/** A cluster whose primary shares its zone with another; the third is elsewhere. */
+/** Starts a cluster whose primary shares its zone with one replica. The other replica is in a second zone. */
 function twoAndOne(rule: ZoneRule["rule"], seed: number) {
   const { sim, leader } = healthyCluster({ seed, zones: split(rule, 2) });
   if (leader.name === "m-2") {
@@ -48,8 +48,8 @@ const acknowledgedIn = (sim: Simulation, ms: number): number => {
 
 const kill = (members: readonly Member[], ms: number): void => members.forEach((one) => one.killPod(ms));
 
-describe.each([1, 2, 3, 4, 5])("seed %i", (seed) => {
-  test("with the primary's zone and the majority gone, what is left has every acknowledged commit", () => {
+describe.each([1, 2, 3, 4, 5])("cross-zone acknowledgements, seed %i", (seed) => {
+  test("the survivor has every acknowledged commit after the primary's zone and the majority are lost", () => {
     const { sim, here, elsewhere } = twoAndOne("required", seed);
     kill(here, 60_000);
     sim.run(50);
@@ -58,7 +58,7 @@ describe.each([1, 2, 3, 4, 5])("seed %i", (seed) => {
     expect(sim.judge.acknowledged.length).toBeGreaterThan(5);
   });
 
-  test("required: writes wait while the other zone is away, under the same primary, and go on when it is back", () => {
+  test("required: writes block while the other zone is down, and resume without a failover", () => {
     const { sim, elsewhere } = twoAndOne("required", seed);
     const { term } = sim.judge.newest;
     elsewhere.killPod(30_000);
@@ -68,7 +68,7 @@ describe.each([1, 2, 3, 4, 5])("seed %i", (seed) => {
     expect(sim.judge.newest.term).toBe(term);
   });
 
-  test("preferred: they go on after a moment, and are held in both zones again later", () => {
+  test("preferred: writes resume while the other zone is down, and reach both zones again when it returns", () => {
     const { sim, elsewhere } = twoAndOne("preferred", seed);
     elsewhere.killPod(15_000);
     sim.run(6_000);

@@ -1,4 +1,4 @@
-/** The decisions of a group under generated faults; `GROUP_SEEDS=n` runs more. */
+/** Tests the agents' Group Replication decisions under random faults. `GROUP_SEEDS=n` runs more seeds. */
 import { expect, test } from "vitest";
 import { random, type Random } from "../../../testkit/random";
 import { TICK_MS, World } from "./world";
@@ -15,7 +15,7 @@ function run(world: World, ms: number, each: () => void = () => undefined): void
 const whole = (world: World): boolean =>
   world.nodes.every((node) => world.standingOf(node) === "in") && world.primary() !== undefined;
 
-/** One fault in some two seconds. */
+/** Injects about one fault every two seconds. */
 function fault(world: World, chance: Random): void {
   const node = world.nodes[Math.floor(chance() * world.nodes.length)];
   const what = chance();
@@ -43,22 +43,25 @@ function story(seed: number, size: number): World {
   return world;
 }
 
-test.each([3, 5])("%i members lose no acknowledged row, and come together again", (size) => {
-  let foundings = 0;
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
-    const world = story(seed, size);
-    const orders = world.nodes.map(
-      (node) => `${node.id} ${world.standingOf(node)} ${JSON.stringify(node.order)}`,
-    );
-    expect(whole(world), `seed ${seed}: ${orders.join("; ")}`).toBe(true);
-    const primary = world.primary();
-    const held = new Set([...(primary?.disk ?? []), ...(primary?.memory ?? [])]);
-    expect(
-      [...world.acknowledged].filter((n) => !held.has(n)),
-      `seed ${seed}`,
-    ).toEqual([]);
-    foundings += world.foundings.length;
-  }
-  // The faults must be hard enough to matter.
-  expect(foundings).toBeGreaterThan(2 * SEEDS);
-});
+test.each([3, 5])(
+  "a group of %i members recovers from random faults without losing an acknowledged row",
+  (size) => {
+    let foundings = 0;
+    for (let seed = 1; seed <= SEEDS; seed += 1) {
+      const world = story(seed, size);
+      const orders = world.nodes.map(
+        (node) => `${node.id} ${world.standingOf(node)} ${JSON.stringify(node.order)}`,
+      );
+      expect(whole(world), `seed ${seed}: ${orders.join("; ")}`).toBe(true);
+      const primary = world.primary();
+      const held = new Set([...(primary?.disk ?? []), ...(primary?.memory ?? [])]);
+      expect(
+        [...world.acknowledged].filter((n) => !held.has(n)),
+        `seed ${seed}`,
+      ).toEqual([]);
+      foundings += world.foundings.length;
+    }
+    // The faults must be hard enough to matter.
+    expect(foundings).toBeGreaterThan(2 * SEEDS);
+  },
+);

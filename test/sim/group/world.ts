@@ -1,7 +1,7 @@
 /**
- * Group Replication as docs/design/mysql.md has it, and nothing of what it decides for us: a commit is agreed
- * on in the memory of most members, and lies on the disk of the primary alone when its client hears OK. So
- * the loss of all members can leave the last commits on one disk.
+ * A model of Group Replication as described in docs/design/mysql.md, without the agents' decisions. When a
+ * client receives OK, its commit is in the memory of a majority but only on the primary's disk. Losing all
+ * members can therefore leave the last commits on a single disk.
  */
 import { formatGtidSet, type GtidText } from "../../../api/mysql/gtid";
 import { instanceOfMember } from "../../../api/kinds/names";
@@ -13,13 +13,13 @@ import type { Random } from "../../../testkit/random";
 
 const UUID = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 export const TICK_MS = 250;
-/** MySQL's own detector. */
+/** The timeout of MySQL's failure detector. */
 const EXPEL_MS = 5_000;
 
 export interface Group {
   readonly term: number;
   view: number;
-  /** Whom it lists, alive or not. */
+  /** The members in the current view, including failed ones. */
   members: Node[];
   readonly log: Set<number>;
 }
@@ -28,15 +28,15 @@ export class Node {
   term = 0;
   agreedTo: string | undefined;
   last: LastGroup | undefined;
-  /** Survives a kill. */
+  /** Transactions that survive a crash. */
   disk = new Set<number>();
-  /** Agreed on, and not written yet. */
+  /** Transactions that are agreed but not yet written. */
   memory = new Set<number>();
   isUp = true;
   group: Group | undefined;
-  /** On its way in until then. */
+  /** The member is joining until this time. */
   joinsUntil = 0;
-  /** It has given up its data, and has no whole copy yet. */
+  /** The member has deleted its data and has not finished cloning. */
   isCopying = false;
   awaySince: number | undefined;
   asks: Request | undefined;
@@ -64,10 +64,10 @@ function runs(sorted: readonly number[]): [number, number][] {
 export class World {
   now = 0;
   readonly nodes: Node[];
-  /** Clients have heard OK. */
+  /** The transactions for which clients received OK. */
   readonly acknowledged = new Set<number>();
   readonly foundings: { readonly by: string; readonly term: number }[] = [];
-  /** Members that hear only each other. */
+  /** Members that can reach only each other. */
   cut = new Set<Node>();
   initialised = false;
   private next = 1;
@@ -108,7 +108,7 @@ export class World {
     group.members.filter((other) => other.group === group && (other === node || this.reaches(node, other)));
   private isMost = (group: Group, part: readonly Node[]): boolean => 2 * part.length > group.members.length;
 
-  /** The one that may write. */
+  /** Returns the member that accepts writes. */
   primary(): Node | undefined {
     return this.nodes.find((node) => {
       const inside =
@@ -117,7 +117,7 @@ export class World {
     });
   }
 
-  /** A client writes a row; `dies`: the primary ends before it can tell. */
+  /** Writes a row as a client. With `dies`, the primary crashes before it responds. */
   write(dies = false): void {
     const primary = this.primary();
     if (!primary?.group) return;
@@ -125,12 +125,12 @@ export class World {
     primary.group.log.add(n);
     for (const other of this.partOf(primary.group, primary)) this.deliver(primary.group, other);
     if (dies) return this.kill(primary);
-    // Its binary log has them in their order.
+    // The binary log is ordered, so all earlier transactions are flushed too.
     this.flush(primary);
     this.acknowledged.add(n);
   }
 
-  /** In one order: what it missed while it was out of reach, the others still have in their memory. */
+  /** Delivers in total order, including missed transactions, which the other members still have in memory. */
   private deliver(group: Group, { disk, memory }: Node): void {
     for (const n of group.log) if (!disk.has(n)) memory.add(n);
   }
@@ -236,7 +236,7 @@ export class World {
     const door = this.nodes.find((one) => this.reaches(node, one) && this.standingOf(one) === "in");
     if (!door?.group || door.group.members.includes(node)) return;
     const { group } = door;
-    // Only one that was long away copies: the others have written what it has.
+    // A member clones only after a long absence, when the others have flushed everything that it has.
     const isLongAway = [...node.disk].every((n) => door.disk.has(n));
     if (node.isCopying || (isLongAway && this.random() < 0.3))
       Object.assign(node, { isCopying: true, disk: new Set(), memory: new Set() });
