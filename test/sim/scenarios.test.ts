@@ -9,7 +9,7 @@ import type { Simulation } from "./simulation";
 /** Blocks replication, so that the leader's binary log grows a tail of unacknowledged transactions. */
 function growTail(sim: Simulation, leader: Member): void {
   for (const { name } of sim.members) if (name !== leader.name) sim.network.block(leader.name, name);
-  sim.runUntil("a tail", 300, () => leader.mysqld.waiting >= 3);
+  sim.runUntil("the leader has unacknowledged commits", 300, () => leader.mysqld.waiting >= 3);
 }
 
 const toldBy = (sim: Simulation, { name }: Member): string[] =>
@@ -78,7 +78,7 @@ describe("a former primary", () => {
     const { term } = leader.durable;
     leader.killAgent(100);
     sim.runUntil("the agent is back", 1_000, () => leader.agent !== undefined);
-    sim.runUntil("it is fenced", 200, () => !leader.mysqld.openForWrites);
+    sim.runUntil("the former primary is fenced", 200, () => !leader.mysqld.openForWrites);
     settle(sim);
     expect(leaderOf(sim).durable.term).toBeGreaterThan(term);
     expect(sim.judge.wins.filter((win) => win.term === term)).toHaveLength(1);
@@ -90,9 +90,13 @@ describe("elections", () => {
     const { sim, leader, f1, f2 } = healthyCluster();
     sim.network.block(leader.name, f1.name);
     sim.network.block(f1.name, leader.name);
-    sim.runUntil("the other is ahead", 400, () => f2.mysqld.received.size > f1.mysqld.received.size + 2);
+    sim.runUntil(
+      "the second follower is ahead",
+      400,
+      () => f2.mysqld.received.size > f1.mysqld.received.size + 2,
+    );
     leader.killPod(20_000);
-    sim.runUntil("someone opens", 6_000, newLeader(sim, leader));
+    sim.runUntil("a new leader accepts writes", 6_000, newLeader(sim, leader));
     expect(leaderOf(sim)).toBe(f2);
     expect(sim.judge.wins.some(({ member }) => member === f1.name && sim.openLeader() !== f1)).toBe(false);
   });
@@ -119,7 +123,7 @@ describe("elections", () => {
     const { sim, leader, followers } = healthyCluster();
     for (const { name } of followers) sim.network.block(name, leader.name);
     sim.runUntil(
-      "it steps down",
+      "the leader steps down",
       sim.tuning.leaseMs + 300,
       () => leader.agent?.state.role.role === "follower",
     );
@@ -268,9 +272,9 @@ describe("promotion and clones", () => {
     f1.mysqld.foreignWrite();
     for (const { name } of [leader, f2]) sim.network.block(f1.name, name); // Otherwise f1 would win with its larger GTID set.
     leader.post({ type: "transfer", to: f2.name, reason: "asked for" });
-    sim.runUntil("it opens", 3_000, () => sim.openLeader() === f2);
+    sim.runUntil("the switchover target accepts writes", 3_000, () => sim.openLeader() === f2);
     sim.network.heal();
-    sim.runUntil("the foreign write is found", 2_000, () => f1.durable.quarantined !== "");
+    sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.quarantined !== "");
     sim.run(3_000);
     expect(f1.mysqld).toMatchObject({ offline: true, receiver: undefined });
     f1.post({ type: "rebuild" });
@@ -281,11 +285,15 @@ describe("promotion and clones", () => {
   test("errant transactions on a replica are detected without a change of leader", () => {
     const { sim, leader, f1, f2 } = healthyCluster();
     f1.mysqld.foreignWrite();
-    sim.runUntil("it is found", 2_000, () => f1.durable.quarantined !== "");
+    sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.quarantined !== "");
     expect(f1.mysqld).toMatchObject({ offline: true, receiver: undefined });
     expect(toldBy(sim, f1)).toContain("Diverged");
     leader.post({ type: "transfer", to: f2.name, reason: "asked for" });
-    sim.runUntil("another leads, without it", 3_000, () => sim.openLeader() === f2);
+    sim.runUntil(
+      "the switchover completes without the diverged replica",
+      3_000,
+      () => sim.openLeader() === f2,
+    );
     f1.post({ type: "rebuild" });
     settle(sim);
     expect(f1.durable.quarantined).toBe("");
@@ -296,12 +304,12 @@ describe("promotion and clones", () => {
     sim.controller.rebuildDiverged = true;
     sim.run(3_000); // Wait for the new intent to arrive.
     f1.mysqld.foreignWrite();
-    sim.runUntil("it is found", 2_000, () => f1.durable.quarantined !== "");
+    sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.quarantined !== "");
     settle(sim);
     expect(f1.durable.quarantined).toBe("");
     expect(toldBy(sim, f1)).toEqual(expect.arrayContaining(["Diverged", "TransactionsDiscarded", "Cloned"]));
     f1.mysqld.foreignWrite();
-    sim.runUntil("it is found again", 2_000, () => f1.durable.quarantined !== "");
+    sim.runUntil("the second errant transaction is detected", 2_000, () => f1.durable.quarantined !== "");
     sim.run(10_000);
     expect(f1.durable).toMatchObject({ quarantined: expect.stringContaining(":") as string, cloning: false });
   });
@@ -314,7 +322,7 @@ describe("promotion and clones", () => {
     sim.run(20);
     for (const { mysqld } of followers) mysqld.receiver?.wire?.breakOff();
     sim.network.heal();
-    sim.runUntil("nothing waits", 1_500, () => leader.mysqld.waiting === 0);
+    sim.runUntil("no commit is waiting", 1_500, () => leader.mysqld.waiting === 0);
     expect(leader.mysqld.volume.binlog.some(({ kind }) => kind === "nudge")).toBe(true);
     sim.clients.paused = false;
     settle(sim);

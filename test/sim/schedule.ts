@@ -154,7 +154,8 @@ export function settle(sim: Simulation): number {
   };
   sim.reaches(6_000, equal);
   const leader = sim.openLeader();
-  if (leader === undefined) throw new Error(`liveness: the primary was lost at rest (${sim.describe()})`);
+  if (leader === undefined)
+    throw new Error(`liveness: the primary was lost after the cluster had settled (${sim.describe()})`);
   sim.judge.atRest(
     dataMembers(sim).map(({ name }) => name),
     leader.name,

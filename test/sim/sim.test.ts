@@ -43,7 +43,7 @@ test("shrinks a failing schedule to the faults needed to reproduce it", () => {
   const fails = ({ failure, faults }: Verdict): boolean => failure !== undefined && faults.length > 3;
   let failing = runSchedule(1, broken);
   while (!fails(failing) && failing.seed < 250) failing = runSchedule(failing.seed + 1, broken);
-  expect(fails(failing), "none fails").toBe(true);
+  expect(fails(failing), "no schedule failed").toBe(true);
   const least = shrink(failing, broken);
   expect(least.failure?.slice(0, 3)).toBe(failing.failure?.slice(0, 3));
   expect(least.faults.length).toBeLessThan(failing.faults.length);

@@ -197,7 +197,8 @@ export class Simulation implements Environment {
 
   /** Throws if the condition does not hold within `limitMs` of simulated time. */
   runUntil(what: string, limitMs: number, holds: () => boolean): void {
-    if (!this.reaches(limitMs, holds)) throw new Error(`not within ${limitMs} simulated ms: ${what}`);
+    if (!this.reaches(limitMs, holds))
+      throw new Error(`condition not met within ${limitMs} simulated ms: ${what}`);
   }
 
   reaches(limitMs: number, holds: () => boolean): boolean {
@@ -211,7 +212,9 @@ export class Simulation implements Environment {
 
   private count(): void {
     if (++this.ticks > TICKS_MAX)
-      throw new Error("the simulation does not come to rest: a loop without time");
+      throw new Error(
+        "the simulation exceeded its step limit, probably in a loop that does not advance time",
+      );
   }
 
   // ------------------------------------------------------------ environment of mysqld
@@ -294,7 +297,7 @@ export class Simulation implements Environment {
    */
   whyUnsettled(): string | undefined {
     const leader = this.openLeader();
-    if (leader === undefined) return `no open primary (${this.describe()})`;
+    if (leader === undefined) return `no writable primary (${this.describe()})`;
     const term = leader.durable.term;
     const unlike = this.unlikeWanted(leader);
     if (unlike !== undefined) return `${unlike} (${this.describe()})`;
@@ -302,7 +305,7 @@ export class Simulation implements Environment {
       const behind = this.lags(member, leader, term);
       if (behind !== undefined) return behind;
     }
-    return this.slice.member === leader.name ? undefined : `the slice says ${this.slice.member}`;
+    return this.slice.member === leader.name ? undefined : `the EndpointSlice points to ${this.slice.member}`;
   }
 
   private lags(member: Member, leader: Member, term: number): string | undefined {
@@ -310,7 +313,7 @@ export class Simulation implements Environment {
     const { mysqld, durable } = member;
     if (durable.quarantined !== "") return `${member.name} is quarantined: ${durable.quarantined}`;
     if (this.foreign.some((tx) => mysqld.received.holds(tx) && !leader.mysqld.received.holds(tx)))
-      return `what somebody wrote on ${member.name} is not found yet`;
+      return `the errant transaction on ${member.name} has not been detected`;
     if (durable.term !== term)
       return `${member.name} is in term ${durable.term}, not ${term} (${this.describe()})`;
     if (mysqld.receiver?.target.name !== leader.name || !mysqld.receiver.connected)
@@ -320,7 +323,7 @@ export class Simulation implements Environment {
     if (mysqld.offline) return `${member.name} serves no reads`;
     return mysqld.receiver.target.acknowledge === this.isToAcknowledge(leader, member)
       ? undefined
-      : `${member.name} acknowledges as it should not, or not as it should`;
+      : `${member.name} has the wrong semi-sync acknowledgement setting`;
   }
 
   private isToAcknowledge(leader: Member, member: Member): boolean {
@@ -334,13 +337,15 @@ export class Simulation implements Environment {
     const { config } = durable;
     const wanted = this.wanted.filter(({ name }) => this.controller.wants(name)?.role !== "learner");
     const absent = wanted.find(({ memberId }) => config?.voters.includes(memberId) !== true);
-    if (absent !== undefined) return `${absent.name} is wanted and no voter`;
+    if (absent !== undefined) return `${absent.name} should be a voter but is not`;
     if (config === undefined || config.voters.length !== wanted.length)
-      return `${config?.voters.join(", ")} are more than wanted`;
+      return `there are too many voters: ${config?.voters.join(", ")}`;
     if (mysqld.k !== config.k || mysqld.semisync !== config.k > 0)
-      return `k is ${mysqld.k}, the configuration says ${config.k}`;
+      return `k is ${mysqld.k}, but the configuration requires ${config.k}`;
     const role = agent?.state.role;
-    return role?.role === "leader" && role.change !== undefined ? "a change is under way" : undefined;
+    return role?.role === "leader" && role.change !== undefined
+      ? "a membership change is in progress"
+      : undefined;
   }
 
   describe(): string {
@@ -364,7 +369,7 @@ export class Simulation implements Environment {
       (action) => action.do !== "lease" && !(action.do === "send" && isHeartbeat(action.message)),
     );
     const state = `[${phaseOf(after)} t${after.durable.term}${after.durable.vote === undefined ? "" : ` vote ${after.durable.vote}`} ${after.mysqld}${after.writable ? " writable" : ""}]`;
-    this.trace(`${member.name} ${sayEvent(event, this)} -> ${state} ${said.map(sayAction).join(", ")}`);
+    this.trace(`${member.name} ${sayEvent(event)} -> ${state} ${said.map(sayAction).join(", ")}`);
   }
 }
 
@@ -386,7 +391,7 @@ const brief = (_key: string, value: unknown): unknown => {
     : value;
 };
 
-function sayEvent(event: Event, _world: Simulation): string {
+function sayEvent(event: Event): string {
   return event.type === "message"
     ? `<${event.message.type} ${JSON.stringify(event.message, brief)}>`
     : JSON.stringify(event, brief);

@@ -62,11 +62,11 @@ export function summary(tally: Tally, seconds: number): string[] {
   const faults = Object.entries(tally.faults).sort(([, a], [, b]) => b - a);
   const all = faults.reduce((sum, [, count]) => sum + count, 0);
   return [
-    `${n(schedules)} schedules in ${seconds.toFixed(0)} s, ${(schedules / Math.max(seconds, 0.001)).toFixed(0)} a second: ` +
-      `${n(acknowledged)} commits acknowledged, ${n(terms)} terms won, ${n(changes)} configurations made, ` +
+    `${n(schedules)} schedules in ${seconds.toFixed(0)} s, ${(schedules / Math.max(seconds, 0.001)).toFixed(0)} per second: ` +
+      `${n(acknowledged)} commits acknowledged, ${n(terms)} terms won, ${n(changes)} configuration changes, ` +
       `${n(recoveries)} recoveries, ${n(checks)} checks`,
     `${n(all)} faults: ${faults.map(([kind, count]) => `${kind} ${n(count)}`).join(", ")}`,
-    `healing to rest, simulated ms: p50 ${rest(tally, 0.5)}, p99 ${rest(tally, 0.99)}, max ${rest(tally, 1)}`,
+    `settling time in simulated ms: p50 ${rest(tally, 0.5)}, p99 ${rest(tally, 0.99)}, max ${rest(tally, 1)}`,
     ...[...byKind(failures)].map(
       ([kind, seeds]) => `${kind}: ${seeds.length} (seeds ${seeds.slice(0, 10).join(", ")})`,
     ),

@@ -250,7 +250,7 @@ function* clone(host: VerbHost, term: Term, verb: Extract<Verb, { verb: "clone" 
   yield () =>
     !source.up || env.clock.now > limit || (env.clock.now >= until && source.waiting === 0 && reachable()); // A waiting commit blocks it (H).
   if (!source.up || source.incarnation !== incarnation || env.clock.now > limit)
-    throw new VerbFailure("clone broken off");
+    throw new VerbFailure("the clone was interrupted");
   mysqld.cloneFrom(source, bugs.has("keepsServerUuid") ? mysqld.volume.uuid : random.uuid());
   yield random.between(50, 300);
   mysqld.boot();
@@ -280,7 +280,7 @@ function* mark(
   yield () => !mysqld.full;
   const hasBarrier = (): boolean =>
     mysqld.volume.binlog.some(({ kind, n }) => kind === "barrier" && n === term);
-  if (mysqld.superReadOnly && hasBarrier()) throw new VerbFailure("it is closed");
+  if (mysqld.superReadOnly && hasBarrier()) throw new VerbFailure("the primary is fenced");
   const [source = "", n] = marker.split(":");
   const tx = newTx(source, Number(n), "marker");
   mysqld.append(tx);

@@ -16,11 +16,11 @@ const split = (rule: ZoneRule["rule"], near: number, all = 7): ZoneRule => ({
 
 describe("a two-zone cluster maintains I13 under faults and recovers", () => {
   test.each([
-    ["two and one", 3, 2, "required"],
-    ["two and one, preferred", 3, 2, "preferred"],
-    ["three and two", 5, 3, "required"],
-    ["four and one, preferred", 5, 4, "preferred"],
-    ["two and two", 4, 2, "required"],
+    ["2+1 instances, zones required", 3, 2, "required"],
+    ["2+1 instances, zones preferred", 3, 2, "preferred"],
+    ["3+2 instances, zones required", 5, 3, "required"],
+    ["4+1 instances, zones preferred", 5, 4, "preferred"],
+    ["2+2 instances, zones required", 4, 2, "required"],
   ] as const)("%s", (_, voters, near, rule) => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const verdict = runSchedule(seed, { shape: { voters, spares: 1 }, zones: split(rule, near) });
@@ -35,7 +35,7 @@ function twoAndOne(rule: ZoneRule["rule"], seed: number) {
   if (leader.name === "m-2") {
     leader.post({ type: "transfer", to: "m-0", reason: "asked for" });
     sim.runUntil("another opens", 5_000, newLeader(sim, leader));
-    sim.runUntil("it has settled", 5_000, () => sim.whyUnsettled() === undefined);
+    sim.runUntil("the cluster has settled", 5_000, () => sim.whyUnsettled() === undefined);
   }
   return { sim, here: [sim.member("m-0"), sim.member("m-1")], elsewhere: sim.member("m-2") };
 }
@@ -75,7 +75,7 @@ describe.each([1, 2, 3, 4, 5])("cross-zone acknowledgements, seed %i", (seed) =>
     expect(acknowledgedIn(sim, 5_000)).toBeGreaterThan(5);
     settle(sim);
     sim.clients.paused = false;
-    sim.runUntil("both have each commit again", 5_000, () => {
+    sim.runUntil("commits reach both zones again", 5_000, () => {
       const role = sim.openLeader()?.agent?.state.role;
       return role?.role === "leader" && role.silence?.isSuspended === false;
     });

@@ -223,9 +223,10 @@ export class World {
 
   private found(node: Node, term: number): void {
     const lost = [...this.acknowledged].filter((n) => !node.disk.has(n) && !node.memory.has(n));
-    if (lost.length > 0) throw new Error(`${node.id} begins a group without ${lost.join(", ")}`);
+    if (lost.length > 0)
+      throw new Error(`${node.id} bootstrapped a group without acknowledged transactions ${lost.join(", ")}`);
     const other = this.nodes.find((one) => one !== node && ["in", "joins"].includes(this.standingOf(one)));
-    if (other) throw new Error(`${node.id} begins a group beside that of ${other.id}`);
+    if (other) throw new Error(`${node.id} bootstrapped a second group while ${other.id} was in one`);
     node.group = { term, view: 1, members: [node], log: new Set([...node.disk, ...node.memory]) };
     Object.assign(node, { asks: undefined, joinsUntil: this.now + 1_000, awaySince: undefined });
     this.foundings.push({ by: node.id, term });
@@ -241,7 +242,8 @@ export class World {
     if (node.isCopying || (isLongAway && this.random() < 0.3))
       Object.assign(node, { isCopying: true, disk: new Set(), memory: new Set() });
     const more = [...node.disk, ...node.memory].filter((n) => !group.log.has(n));
-    if (more.length > 0) throw new Error(`${node.id} joins a group that lacks ${more.join(", ")}`);
+    if (more.length > 0)
+      throw new Error(`${node.id} joined a group that is missing its transactions ${more.join(", ")}`);
     Object.assign(node, { group, joinsUntil: this.now + 2_000, awaySince: undefined, asks: undefined });
     group.members = [...group.members, node];
     group.view += 1;
