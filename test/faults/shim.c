@@ -1,11 +1,11 @@
 /*
- * What a process of a member is told by the machine, changed by a control file of three numbers:
- *   [0] microseconds that every fsync, fdatasync and write in place with O_DSYNC takes longer
- *   [1] nanoseconds by which the wall clock is ahead
- *   [2] bytes a second that the disk writes: what was written to files since the last fsync takes as long; 0 = no limit
- * Loaded with LD_PRELOAD into supervisor, agent and mysqld. The monotonic clock is not touched: no jump of a wall
- * clock touches it either. An absolute deadline by the wall clock is moved back for the kernel, which knows nothing
- * of the jump; who already waits keeps his old deadline (a real jump would wake him).
+ * Injects disk and clock faults into a member's processes. A control file holds three numbers:
+ *   [0] the extra delay of every fsync, fdatasync and pwrite with O_DSYNC, in microseconds
+ *   [1] the offset of the wall clock, in nanoseconds
+ *   [2] the disk's write speed in bytes per second, which delays each fsync accordingly; 0 means no limit
+ * LD_PRELOAD loads it into the supervisor, the agent and mysqld. As in a real clock jump, the monotonic clock is
+ * unaffected. Absolute wall-clock deadlines are shifted back, because the kernel does not know about the jump.
+ * A thread that is already waiting keeps its old deadline, although a real jump would wake it.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -37,7 +37,7 @@ __attribute__((constructor)) static void init(void) {
   real_fdatasync = dlsym(RTLD_NEXT, "fdatasync");
   real_write = dlsym(RTLD_NEXT, "write");
   real_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
-  /* Without its version the oldest one is found, which takes another pthread_cond_t. */
+  /* An unversioned lookup finds the oldest symbol, which uses a different pthread_cond_t. */
   real_timedwait = dlvsym(RTLD_NEXT, "pthread_cond_timedwait", "GLIBC_2.3.2");
   real_clockwait = dlsym(RTLD_NEXT, "pthread_cond_clockwait");
   const char *path = getenv("SHIM_CONTROL");
@@ -49,7 +49,7 @@ __attribute__((constructor)) static void init(void) {
   close(file);
 }
 
-/* Logs are written so, and to sockets; InnoDB's pages go another way, and straight to the disk. */
+/* Logs and sockets use write(). InnoDB writes its pages directly to the disk with other calls. */
 ssize_t write(int fd, const void *bytes, size_t count) {
   if (real_write == NULL) real_write = dlsym(RTLD_NEXT, "write");
   ssize_t done = real_write(fd, bytes, count);
@@ -67,7 +67,7 @@ static void stall(void) {
   }
 }
 
-/* The agent writes its votes so. */
+/* The agent persists its votes with pwrite64(). */
 ssize_t pwrite64(int fd, const void *bytes, size_t count, off64_t offset) {
   if (real_pwrite == NULL) real_pwrite = dlsym(RTLD_NEXT, "pwrite64");
   if ((control[0] > 0 || control[2] > 0) && (fcntl(fd, F_GETFL) & O_DSYNC) != 0) stall();
@@ -91,7 +91,7 @@ static void add(struct timespec *time, int64_t ns) {
 }
 
 int clock_gettime(clockid_t clock, struct timespec *time) {
-  /* Before the constructor ran, the dynamic linker may ask already. */
+  /* The dynamic linker may call this before the constructor has run. */
   if (real_clock_gettime == NULL) real_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
   int result = real_clock_gettime(clock, time);
   if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) add(time, control[1]);
@@ -114,7 +114,7 @@ time_t time(time_t *out) {
   return now.tv_sec;
 }
 
-/* glibc keeps there, in bit 1, that the condition's deadlines are those of the monotonic clock. */
+/* glibc sets bit 1 of __wrefs if the condition variable uses the monotonic clock. */
 static int is_monotonic(const pthread_cond_t *cond) { return (cond->__data.__wrefs & 2) != 0; }
 
 int pthread_cond_timedwait(pthread_cond_t *restrict cond, pthread_mutex_t *restrict mutex,

@@ -3,7 +3,7 @@ import { errorText } from "../../testkit/errors";
 import { random } from "../../testkit/random";
 import { sleep, waitUntil } from "../../testkit/waits";
 import type { Cluster } from "../faults/cluster";
-import { FAULTS as OF_MEMBERS, nothing, type Undo } from "../faults/faults";
+import { FAULTS as MEMBER_FAULTS, nothing, type Undo } from "../faults/faults";
 import type { Member } from "../faults/member";
 import { CLIENTS, cut, heal } from "../faults/network";
 import { wrongIn, type Crowd } from "../process/crowd";
@@ -108,7 +108,7 @@ async function inject(cluster: Cluster, plan: Plan, primary: Member): Promise<Un
   const { cable } = victim;
   if (fault === "unseen") return cut(cable, [{ ...cable, ip: CLIENTS }]).then(() => () => heal(cable));
   const others = cluster.members.filter((one) => one !== victim);
-  return OF_MEMBERS[fault]({ cluster, victim, others, lastsMs, random: random(number) });
+  return MEMBER_FAULTS[fault]({ cluster, victim, others, lastsMs, random: random(number) });
 }
 
 interface Leader {

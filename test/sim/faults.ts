@@ -188,7 +188,7 @@ export function inject(sim: Simulation, { kind, member: index, ms }: Fault): voi
       member.slowDiskUntil = clock.now + 2 * ms;
       return;
     case "transfer":
-      return member.post({ type: "transfer", reason: "asked for" });
+      return member.post({ type: "transfer", reason: "requested" });
     case "shutdown":
       return member.shutdown(ms);
     case "wipe":

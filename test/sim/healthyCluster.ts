@@ -5,7 +5,7 @@ import { Simulation, type SimulationOptions } from "./simulation";
 /** Defaults to three members and seed 11. */
 export function healthyCluster(options: Partial<SimulationOptions> = {}) {
   const sim = new Simulation({ seed: 11, members: 3, ...options });
-  sim.runUntil("the first primary is open", 10_000, () => sim.whyUnsettled() === undefined);
+  sim.runUntil("the first primary accepts writes", 10_000, () => sim.whyUnsettled() === undefined);
   sim.run(800);
   const leader = leaderOf(sim);
   const followers = sim.members.filter((member) => member !== leader);

@@ -282,22 +282,22 @@ export class Judge {
     this.acknowledged.push({ clusterId, tx, member, isLossy });
     const k = config?.k ?? 0;
     if (ackers.length < k)
-      this.fail("I5", `${member} says OK for ${tx.gtid} with ${ackers.length} of ${k} acknowledgements`);
+      this.fail("I5", `${member} returns OK for ${tx.gtid} with ${ackers.length} of ${k} acknowledgements`);
     if (isLossy) return;
     if (k > 0) this.inTwoZones(member, tx, ackers);
-    if (config !== undefined) this.overlaps(tx, config, `${member} says OK`);
+    if (config !== undefined) this.overlaps(tx, config, `${member} returns OK`);
     for (const win of this.wins)
       if (win.clusterId === clusterId && win.term > term && !win.received.holds(tx))
         this.fail(
           "I2",
-          `${member} says OK for ${tx.gtid} in term ${term}; ${win.member} won term ${win.term} without it`,
+          `${member} returns OK for ${tx.gtid} in term ${term}; ${win.member} won term ${win.term} without it`,
         );
   }
 
   private inTwoZones(member: string, tx: Tx, ackers: readonly string[]): void {
     const zones = this.truth.zonesKeptBy(member);
     if (zones && ackers.every((name) => zones[name] === zones[member]))
-      this.fail("I13", `${member} says OK for ${tx.gtid}, which only ${zones[member]} has: ${ackers}`);
+      this.fail("I13", `${member} returns OK for ${tx.gtid}, which only ${zones[member]} has: ${ackers}`);
   }
 
   /** Records that a source has stopped (`out`) or resumed reading the member's acknowledgements. */

@@ -39,8 +39,8 @@ const isOpenAs = (sim: Simulation, wanted: boolean) => (): boolean =>
 describe.each([1, 2, 3, 4, 5, 6, 7, 8])("asynchronous topology, seed %i", (seed) => {
   test("a switchover loses no commits", () => {
     const { sim, leader } = healthyCluster({ seed, lossy });
-    leader.post({ type: "transfer", reason: "asked for" });
-    sim.runUntil("another opens", 5_000, newLeader(sim, leader));
+    leader.post({ type: "transfer", reason: "requested" });
+    sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
     settle(sim);
     expect(sim.judge.lost).toBe(0);
   });
@@ -51,7 +51,7 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8])("asynchronous topology, seed %i", (seed)
     for (const { name } of followers) leader.mysqld.exclude(name);
     sim.run(300);
     const { term } = leader.durable;
-    leader.post({ type: "transfer", reason: "asked for" });
+    leader.post({ type: "transfer", reason: "requested" });
     sim.runUntil(
       "the leader accepts writes again",
       5_000,

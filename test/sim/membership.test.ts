@@ -58,7 +58,7 @@ test("two instances and a witness resume writes two election timeouts after losi
   const alone = longestPause(sim, 6_000, () => sim.newestConfig()?.k === 0 && !leader.mysqld.semisync);
   expect(alone).toBeLessThan(2 * sim.tuning.electionMaxMs + 1_000);
   const { ok } = sim.clients;
-  sim.runUntil("it writes alone", 1_000, () => sim.clients.ok > ok + 3);
+  sim.runUntil("the leader commits without a replica", 1_000, () => sim.clients.ok > ok + 3);
   longestPause(sim, 20_000, () => sim.newestConfig()?.k === 1 && sim.whyUnsettled() === undefined);
   settle(sim);
 });

@@ -9,7 +9,7 @@ import { countGtid, parseGtidSet, unionGtid, formatGtidSet } from "../../api/mys
 import type { SimulationOptions } from "./simulation";
 import { ofHandOvers } from "./mutants.handOver";
 import * as membership from "./mutants.membership";
-import * as joins from "./scenarios.membership";
+import * as membershipScenarios from "./scenarios.membership";
 import * as scenarios from "./scenarios";
 import type { Scenario } from "./scenarios";
 import { runSchedule } from "./schedule";
@@ -107,7 +107,7 @@ export const mutants: readonly Mutant[] = [
   bug("keepsServerUuid", "I9: one GTID, two transactions", scenarios.cutAndLeadAgain),
   bug("votesNotPersisted", "I4", scenarios.lateRequestAfterRestart),
   bug("termsNotPersisted", "I3"),
-  bug("terminatesOnFence", "I5: SIGTERM says OK to every waiting client"),
+  bug("terminatesOnFence", "I5: SIGTERM returns OK to every waiting client"),
   bug("learnersAcknowledge", "I6"),
   bug("drainSkipped", "I1: opens before it has applied what it received", scenarios.backlogAtTheLeadersEnd),
   {
@@ -143,19 +143,19 @@ export const mutants: readonly Mutant[] = [
   {
     name: "uncommittedConfigChange",
     breaks: "I12",
-    scenario: joins.twoAfterAnother,
+    scenario: membershipScenarios.twoAfterAnother,
     options: { core: membership.changesUnsettled },
   },
   {
     name: "skippedMarkerWait",
     breaks: "I12",
-    scenario: joins.comesBackAndHangs,
+    scenario: membershipScenarios.comesBackAndHangs,
     options: { core: membership.addsWithoutHolders },
   },
   {
     name: "earlyAckReduction",
     breaks: "I12: k is lowered before the remaining voters have every commit",
-    scenario: joins.onlyTheLeavingAcknowledges,
+    scenario: membershipScenarios.onlyTheLeavingAcknowledges,
     options: { core: membership.lowersFirst },
   },
   { name: "forgetRemovedMembers", breaks: "I6", options: { core: membership.forgetsWhoLeft } },
@@ -163,20 +163,20 @@ export const mutants: readonly Mutant[] = [
   {
     name: "witnessGrantsAll",
     breaks: "I12",
-    scenario: joins.theWitnessKnowsBetter,
+    scenario: membershipScenarios.theWitnessKnowsBetter,
     options: { core: membership.witnessGrantsAll },
   },
   {
     name: "recoveryKeepsClusterId",
     breaks: "I1",
-    scenario: joins.theLostComeBack,
+    scenario: membershipScenarios.theLostComeBack,
     options: { core: membership.recoversUnderTheOldId },
   },
-  bug("excludesNobody", "I6", joins.itsAgentIsDead),
+  bug("excludesNobody", "I6", membershipScenarios.itsAgentIsDead),
   {
     name: "forgetRemovedOnElection",
     breaks: "I6",
-    scenario: joins.itsAgentIsDeadForLong,
+    scenario: membershipScenarios.itsAgentIsDeadForLong,
     options: { core: membership.forgetsWhoLeftByTerms },
   },
   bug("setAcksIgnored", "I5"),

@@ -12,7 +12,7 @@ const sourceOf = ({ mysqld: { receiver } }: Member): string | undefined =>
   receiver instanceof Receiver ? receiver.target.name : undefined;
 
 const ask = (leader: Member, to: Member): void =>
-  leader.post({ type: "transfer", to: to.name, reason: "asked for" });
+  leader.post({ type: "transfer", to: to.name, reason: "requested" });
 
 /** Delivers the agents' messages in order, even where the network is blocked for replication. */
 function carryApart(
@@ -44,7 +44,7 @@ export const turnsAndStays: Scenario = (options) => {
   ask(leader, successor);
   sim.runUntil("the other replica repoints to the target", 500, () => sourceOf(other) === successor.name);
   const { receiver } = other.mysqld;
-  sim.runUntil("another opens", 1_000, newLeader(sim, leader));
+  sim.runUntil("a new leader accepts writes", 1_000, newLeader(sim, leader));
   sim.run(300);
   if (successor.durable.ledTerm !== term + 1 || other.mysqld.receiver !== receiver)
     throw new Error(`transfer: ${sim.describe()}`);
@@ -60,7 +60,7 @@ export const successorIsBehind: Scenario = (options) => {
     throw new Error(
       "I9: a replica repointed to a switchover target that is missing some of its transactions",
     );
-  sim.runUntil("another opens", 5_000, newLeader(sim, leader));
+  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
   healAndSettle(sim);
 };
 
@@ -90,7 +90,7 @@ function acknowledgesUnaware(options: Parameters<Scenario>[0]) {
   // The former leader's mysqld receives nothing from the next term, but its agent responds.
   sim.began = (_member, verb) => verb === "drain" && sim.network.block(successor.name, leader.name);
   ask(leader, successor);
-  sim.runUntil("another opens", 2_000, newLeader(sim, leader));
+  sim.runUntil("a new leader accepts writes", 2_000, newLeader(sim, leader));
   const { ok } = sim.clients;
   sim.runUntil("the new leader acknowledges commits", 400, () => sim.clients.ok >= ok + 3);
   return { sim, leader, successor, other, earlier };

@@ -32,7 +32,7 @@ export const comesBackAndHangs: Scenario = (options) => {
   const other = followers.find(({ dataless }) => !dataless);
   if (other === undefined) throw new Error("no other data voter");
   other.killPod(4_500);
-  sim.runUntil("one and the witness are left", 8_000, () => votersOf(sim).length === 2);
+  sim.runUntil("one instance and the witness remain", 8_000, () => votersOf(sim).length === 2);
   sim.began = (member, verb) => {
     if (verb !== "mark" || member !== leader || other.mysqld.stoppedUntil > 0) return;
     other.mysqld.stoppedUntil = sim.clock.now + 1_200;
@@ -67,9 +67,9 @@ export const theWitnessKnowsBetter: Scenario = (options) => {
   if (other === undefined || witness === undefined)
     throw new Error("the scenario requires two instances and a witness");
   cutOff(sim, other, leader, witness);
-  sim.runUntil("one and the witness are left", 8_000, () => votersOf(sim).length === 2);
+  sim.runUntil("one instance and the witness remain", 8_000, () => votersOf(sim).length === 2);
   const { ok } = sim.clients;
-  sim.runUntil("it writes alone", 2_000, () => sim.clients.ok > ok + 3);
+  sim.runUntil("the leader commits without a replica", 2_000, () => sim.clients.ok > ok + 3);
   sim.network.heal();
   cutOff(sim, leader, other, witness);
   sim.run(9_000);
@@ -132,10 +132,10 @@ export const itsAgentIsDeadForLong: Scenario = (options) => {
   sim.controller.drop(leaving.name);
   sim.runUntil("the voter is removed", 5_000, () => votersOf(sim).length === 3 && versionOf(sim) >= 3);
   sim.run(300);
-  leader.post({ type: "transfer", to: next.name, reason: "asked for" });
-  sim.runUntil("another leads", 5_000, newLeader(sim, leader));
+  leader.post({ type: "transfer", to: next.name, reason: "requested" });
+  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
   sim.run(600);
-  next.post({ type: "transfer", to: leader.name, reason: "asked for" });
+  next.post({ type: "transfer", to: leader.name, reason: "requested" });
   sim.runUntil("the original leader is re-elected", 5_000, () => sim.openLeader() === leader);
   sim.run(1_500);
   leaving.deleteNever = false;

@@ -54,7 +54,7 @@ describe("a former primary", () => {
     sim.network.heal();
     sim.run(8_500);
     expect(leader.durable).toMatchObject({ tail: true, uncut: false });
-    sim.runUntil("it starts uncut", 4_000, () => leader.durable.uncut);
+    sim.runUntil("the former primary starts without rewinding", 4_000, () => leader.durable.uncut);
     settle(sim);
     expect(leaderOf(sim)).toBe(leader);
     for (const { mysqld } of sim.members) expect(tail.filter((tx) => !mysqld.received.holds(tx))).toEqual([]);
@@ -65,7 +65,11 @@ describe("a former primary", () => {
     growTail(sim, leader);
     followers[1]?.killPod(12_000); // No election can now succeed without the former primary.
     leader.killMysqld("scenario");
-    sim.runUntil("it starts uncut", 11_000, () => leader.durable.uncut && leader.mysqld.up);
+    sim.runUntil(
+      "the former primary starts without rewinding",
+      11_000,
+      () => leader.durable.uncut && leader.mysqld.up,
+    );
     leader.killPod(20_000);
     sim.network.heal();
     settle(sim);
@@ -105,7 +109,7 @@ describe("elections", () => {
     const { sim, leader } = healthyCluster();
     const at = sim.clock.now;
     leader.killMysqld("scenario");
-    sim.runUntil("another opens", sim.tuning.electionMinMs, newLeader(sim, leader));
+    sim.runUntil("a new leader accepts writes", sim.tuning.electionMinMs, newLeader(sim, leader));
     expect(sim.clock.now - at).toBeLessThan(sim.tuning.electionMinMs);
   });
 
@@ -113,7 +117,7 @@ describe("elections", () => {
     const { sim, leader } = healthyCluster();
     const { unknown } = sim.clients;
     leader.shutdown(500);
-    sim.runUntil("another opens", 1_500, newLeader(sim, leader));
+    sim.runUntil("a new leader accepts writes", 1_500, newLeader(sim, leader));
     expect(toldBy(sim, leaderOf(sim))).toContain("SwitchedOver");
     expect(sim.clients.unknown - unknown).toBeLessThanOrEqual(3); // There are three writers.
     settle(sim);
@@ -127,7 +131,7 @@ describe("elections", () => {
       sim.tuning.leaseMs + 300,
       () => leader.agent?.state.role.role === "follower",
     );
-    sim.runUntil("another opens", 4_000, newLeader(sim, leader));
+    sim.runUntil("a new leader accepts writes", 4_000, newLeader(sim, leader));
     expect(leader.mysqld.openForWrites).toBe(false);
     sim.network.heal();
     settle(sim);
@@ -160,7 +164,7 @@ describe("elections", () => {
     const { sim, leader, f1 } = healthyCluster({ members: 5 });
     leader.killPod(15_000);
     f1.killPod(15_000);
-    sim.runUntil("another opens", 5_000, newLeader(sim, leader));
+    sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
     const { ok } = sim.clients;
     sim.run(1_000);
     expect(sim.clients.ok).toBeGreaterThan(ok);
@@ -222,8 +226,8 @@ describe("promotion and clones", () => {
   test("a new leader that fails to apply its relay log transfers leadership to another member", () => {
     const { sim, leader, f1 } = healthyCluster();
     f1.failing.add("drain");
-    leader.post({ type: "transfer", to: f1.name, reason: "asked for" });
-    sim.runUntil("another opens", 6_000, () => {
+    leader.post({ type: "transfer", to: f1.name, reason: "requested" });
+    sim.runUntil("a new leader accepts writes", 6_000, () => {
       const open = sim.openLeader();
       return open !== undefined && open.durable.term > 1;
     });
@@ -235,7 +239,7 @@ describe("promotion and clones", () => {
   test("an interrupted clone is restarted", () => {
     const { sim, f1 } = healthyCluster();
     f1.post({ type: "rebuild" });
-    sim.runUntil("its data is gone", 2_000, () => f1.mysqld.volume.broken);
+    sim.runUntil("the clone has deleted the old data", 2_000, () => f1.mysqld.volume.broken);
     f1.killPod(200);
     settle(sim);
     expect(toldBy(sim, f1)).toContain("Cloned");
@@ -258,7 +262,7 @@ describe("promotion and clones", () => {
     const { sim, leader } = healthyCluster();
     sim.apiDownUntil = sim.clock.now + 6_000;
     leader.killMysqld("scenario");
-    sim.runUntil("another opens", 3_000, newLeader(sim, leader));
+    sim.runUntil("a new leader accepts writes", 3_000, newLeader(sim, leader));
     const second = leaderOf(sim);
     second.killMysqld("scenario");
     sim.runUntil("a third term opens", 5_000, newLeader(sim, second));
@@ -271,7 +275,7 @@ describe("promotion and clones", () => {
     const { sim, leader, f1, f2 } = healthyCluster();
     f1.mysqld.foreignWrite();
     for (const { name } of [leader, f2]) sim.network.block(f1.name, name); // Otherwise f1 would win with its larger GTID set.
-    leader.post({ type: "transfer", to: f2.name, reason: "asked for" });
+    leader.post({ type: "transfer", to: f2.name, reason: "requested" });
     sim.runUntil("the switchover target accepts writes", 3_000, () => sim.openLeader() === f2);
     sim.network.heal();
     sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.quarantined !== "");
@@ -288,7 +292,7 @@ describe("promotion and clones", () => {
     sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.quarantined !== "");
     expect(f1.mysqld).toMatchObject({ offline: true, receiver: undefined });
     expect(toldBy(sim, f1)).toContain("Diverged");
-    leader.post({ type: "transfer", to: f2.name, reason: "asked for" });
+    leader.post({ type: "transfer", to: f2.name, reason: "requested" });
     sim.runUntil(
       "the switchover completes without the diverged replica",
       3_000,
@@ -360,7 +364,7 @@ describe("a machine that is short of CPU", () => {
     // Once the pod is back, a failover must be as fast as usual.
     sim.run(10_000);
     leader.killPod(60_000);
-    sim.runUntil("another leads", 4_000, newLeader(sim, leader));
+    sim.runUntil("a new leader accepts writes", 4_000, newLeader(sim, leader));
   });
 
   test("I7: the lease stays safe when two voters with long timeouts are removed and the leader is partitioned", () => {
@@ -372,6 +376,6 @@ describe("a machine that is short of CPU", () => {
     sim.wantedTuning = sim.tuningFor(2_000);
     sim.run(SETTLED_MS);
     stall(sim, leader, 1.5);
-    sim.runUntil("another leads", 2_000, newLeader(sim, leader));
+    sim.runUntil("a new leader accepts writes", 2_000, newLeader(sim, leader));
   });
 });

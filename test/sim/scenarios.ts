@@ -60,7 +60,7 @@ export const backlogAtTheLeadersEnd: Scenario = (options) => {
   for (let n = 0; n < 40; n++) sim.clients.write(leader, () => undefined);
   sim.runUntil("all commits are acknowledged", 1_000, () => sim.clients.ok >= ok + 40);
   leader.killPod(2_000);
-  sim.runUntil("another opens", 5_000, newLeader(sim, leader));
+  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
   healAndSettle(sim);
 };
 
@@ -83,7 +83,7 @@ export const turnsWithABacklog: Scenario = (options) => {
     sim.clock.after(20, () => leader.killPod(4_000));
   };
   f1.killMysqld("scenario");
-  sim.runUntil("another opens", 5_000, newLeader(sim, leader));
+  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
   healAndSettle(sim);
 };
 
@@ -105,8 +105,8 @@ export const handOverToOneThatLacksTheLast: Scenario = (options) => {
     leader.agent?.state.role.role === "leader" &&
     leader.agent.state.role.peers[target.durable.memberId]?.health;
   if (health) Object.assign(health, { lagMs: 1_000 });
-  leader.post({ type: "transfer", to: target.name, reason: "asked for" });
-  sim.runUntil("another opens", 5_000, newLeader(sim, leader));
+  leader.post({ type: "transfer", to: target.name, reason: "requested" });
+  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
   const { member, term: won } = sim.judge.newest;
   if (member !== target.name || won !== term + 1)
     throw new Error(
@@ -128,10 +128,10 @@ export const cutAndLeadAgain: Scenario = (options) => {
   holder.killPod(9_000);
   sim.run(50); // Data in transit is lost.
   sim.network.heal();
-  sim.runUntil("another opens", 5_000, newLeader(sim, leader));
+  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
   sim.runUntil("the ex-primary follows", 5_000, () => leader.mysqld.receiver?.connected === true);
   sim.run(600);
-  sim.openLeader()?.post({ type: "transfer", to: leader.name, reason: "asked for" });
+  sim.openLeader()?.post({ type: "transfer", to: leader.name, reason: "requested" });
   sim.run(600);
   healAndSettle(sim);
 };
@@ -207,7 +207,7 @@ export const longTailOfAnOldTerm: Scenario = (options) => {
   }
   for (let n = 0; n < 60; n++) sim.clients.write(leader, () => undefined);
   leader.killMysqld("scenario");
-  sim.runUntil("another opens", 5_000, newLeader(sim, leader));
+  sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
   const second = sim.openLeader();
   const { ok } = sim.clients;
   sim.runUntil("the second leader acknowledges commits", 1_000, () => sim.clients.ok >= ok + 3);
@@ -250,7 +250,7 @@ export const halfAClone: Scenario = (options) => {
   const { ok } = sim.clients;
   sim.runUntil("one replica falls behind", 1_000, () => sim.clients.ok >= ok + 3);
   holder.post({ type: "rebuild" });
-  sim.runUntil("its data is gone", 2_000, () => holder.mysqld.volume.broken);
+  sim.runUntil("the clone has deleted the old data", 2_000, () => holder.mysqld.volume.broken);
   holder.killPod(100);
   leader.killPod(6_000);
   sim.run(100); // Data in transit is lost.

@@ -105,7 +105,7 @@ function secondRound(random: Random, members: number): Fault[] {
 
 /** Runs all rounds, and returns the longest settling time in simulated milliseconds. */
 function runFaults(sim: Simulation, faults: readonly Fault[]): number {
-  sim.runUntil("the first primary is open", FIRST_PRIMARY_MS, () => sim.openLeader() !== undefined);
+  sim.runUntil("the first primary accepts writes", FIRST_PRIMARY_MS, () => sim.openLeader() !== undefined);
   const rounds = 1 + Math.max(0, ...faults.map(({ round = 0 }) => round));
   const rests = Array.from({ length: rounds }, (_, now) =>
     runRound(

@@ -33,8 +33,8 @@ describe("a two-zone cluster maintains I13 under faults and recovers", () => {
 function twoAndOne(rule: ZoneRule["rule"], seed: number) {
   const { sim, leader } = healthyCluster({ seed, zones: split(rule, 2) });
   if (leader.name === "m-2") {
-    leader.post({ type: "transfer", to: "m-0", reason: "asked for" });
-    sim.runUntil("another opens", 5_000, newLeader(sim, leader));
+    leader.post({ type: "transfer", to: "m-0", reason: "requested" });
+    sim.runUntil("a new leader accepts writes", 5_000, newLeader(sim, leader));
     sim.runUntil("the cluster has settled", 5_000, () => sim.whyUnsettled() === undefined);
   }
   return { sim, here: [sim.member("m-0"), sim.member("m-1")], elsewhere: sim.member("m-2") };

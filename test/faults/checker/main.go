@@ -1,6 +1,6 @@
-// Checks histories of clients against what a single copy of the data could have answered (porcupine).
+// Checks client histories for linearizability with Porcupine.
 //
-// Input, on standard input: one operation a line, see `operation`. Output: one JSON object, see `answer`.
+// Reads one `operation` per line from standard input, and prints one `checkResult` as JSON.
 package main
 
 import (
@@ -16,35 +16,35 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// operation is what one client asked and what it was told.
+// operation is a client's request and its result.
 type operation struct {
 	Client int    `json:"client"`
 	Object string `json:"object"` // "register" or "list"
 	Key    int    `json:"key"`
 	Kind   string `json:"kind"` // register: read, write, cas; list: read, append
-	// Value written or appended; what a read returned.
+	// The value that was written, appended or read.
 	Value string `json:"value"`
-	// What cas expected to find.
+	// The value that cas expected.
 	Expected string `json:"expected"`
-	// Whether cas found it.
+	// True if cas found the expected value.
 	Found bool `json:"found"`
-	// Nobody told the client what became of it: it may have happened at any time since the call, or never.
+	// The client received no result, so the operation may take effect at any time after the call, or never.
 	Unknown bool  `json:"unknown"`
-	Call    int64 `json:"call"` // ns of one clock
+	Call    int64 `json:"call"` // nanoseconds on a shared clock
 	Return  int64 `json:"return"`
-	// Of an append: the longest list that anybody has read (reduce.go).
+	// For an append, the longest list that any client has read (reduce.go).
 	longest string
 }
 
-type answer struct {
+type checkResult struct {
 	Result     string   `json:"result"` // ok, illegal, or unknown: not decided in time
 	Operations int      `json:"operations"`
 	Unknown    int      `json:"unknown"`
-	Illegal    []string `json:"illegal"` // the objects that no single copy explains
+	Illegal    []string `json:"illegal"` // the objects whose history is not linearizable
 	Undecided  []string `json:"undecided"`
 }
 
-// One object at a time: a history is linearizable when each object's is.
+// The model covers one object, because a history is linearizable if each object's history is.
 var model = porcupine.Model{
 	Init: func() interface{} { return "" },
 	Step: func(state, input, _ interface{}) (bool, interface{}) {
@@ -54,8 +54,8 @@ var model = porcupine.Model{
 	DescribeState:     func(state interface{}) string { return state.(string) },
 }
 
-// step says whether a copy in this state could have answered so, and what it holds then. An operation of unknown
-// outcome is placed by the checker anywhere after its call; placed at the very end, it never happened to anyone.
+// step reports whether the operation's result is possible in this state, and returns the next state. The checker may
+// place an operation of unknown outcome anywhere after its call. Placing it last is equivalent to omitting it.
 func step(state string, op operation) (bool, string) {
 	switch op.Kind {
 	case "read":
@@ -64,7 +64,7 @@ func step(state string, op operation) (bool, string) {
 		return true, op.Value
 	case "append":
 		next := strings.TrimPrefix(state+","+op.Value, ",")
-		return fits(next, op.longest), next
+		return isPrefixCompatible(next, op.longest), next
 	case "cas":
 		found := state == op.Expected
 		if !found {
@@ -92,7 +92,7 @@ func describe(op operation) string {
 func main() {
 	limit := 30 * time.Second
 	objects := map[string][]porcupine.Operation{}
-	found := answer{Result: "ok"}
+	found := checkResult{Result: "ok"}
 	lines := bufio.NewScanner(os.Stdin)
 	lines.Buffer(nil, 16<<20)
 	for lines.Scan() {
@@ -104,7 +104,7 @@ func main() {
 		if op.Unknown {
 			found.Unknown++
 			if op.Kind == "read" {
-				continue // It told nobody anything and changed nothing.
+				continue // A read without a result has no effect.
 			}
 			op.Return = math.MaxInt64
 		}
@@ -127,7 +127,7 @@ func main() {
 		switch result {
 		case porcupine.Illegal:
 			found.Illegal = append(found.Illegal, name)
-			picture(info, name)
+			writeVisualisation(info, name)
 		case porcupine.Unknown:
 			found.Undecided = append(found.Undecided, name)
 		}
@@ -142,8 +142,8 @@ func main() {
 	}
 }
 
-// picture writes what a person can look at, when the first argument names a directory.
-func picture(info porcupine.LinearizationInfo, name string) {
+// writeVisualisation writes an HTML view of the history if the first argument names a directory.
+func writeVisualisation(info porcupine.LinearizationInfo, name string) {
 	if len(os.Args) < 2 {
 		return
 	}

@@ -7,16 +7,16 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// reduce makes operations of unknown outcome cheap without changing the answer. A checker that may place each of them
-// anywhere from its call to the end of time tries all their orders; what others read says more:
+// reduce makes operations of unknown outcome cheap to check without changing the result. Otherwise the checker would
+// try every order of them. Other clients' reads constrain them:
 //
-//   - Who read a value proves that it was written before that read ended: it has a return after all.
-//   - A value that nobody ever read need not have been written. Nobody's answer is explained by it, but for a swap that
-//     did not find what it expected: with explainsSwaps everything of such a register stays. A history that
-//     needs none of them is decided without.
-//   - A list only grows, so the longest one that was read tells the order of its appends.
+//   - A value that was read must have been written before that read returned, which bounds the write's return time.
+//   - A write whose value was never read can be dropped, unless it explains a failed compare-and-swap. With
+//     explainsSwaps, all operations on such a register are kept. The caller first tries without them, which
+//     decides every history that does not need them.
+//   - A list only grows, so the longest list that was read determines the order of its appends.
 func reduce(operations []porcupine.Operation, explainsSwaps bool) []porcupine.Operation {
-	seen := map[string]int64{} // Value -> the earliest end of an operation that proves it was written.
+	seen := map[string]int64{} // The earliest return time of an operation that observed each value.
 	failedSwap := false
 	longest := ""
 	for _, one := range operations {
@@ -24,7 +24,7 @@ func reduce(operations []porcupine.Operation, explainsSwaps bool) []porcupine.Op
 		if op.Unknown {
 			continue
 		}
-		for _, value := range proves(op) {
+		for _, value := range observedValues(op) {
 			if before, known := seen[value]; !known || one.Return < before {
 				seen[value] = one.Return
 			}
@@ -44,7 +44,7 @@ func reduce(operations []porcupine.Operation, explainsSwaps bool) []porcupine.Op
 			continue
 		}
 		if end, known := seen[op.Value]; known {
-			// A value is written once: what proves it was read after this call, or the history is a lie anyhow.
+			// Each value is written once, so an observation before this call makes the history illegal anyway.
 			one.Return = max(end, one.Call)
 			kept = append(kept, one)
 		} else if failedSwap && explainsSwaps {
@@ -55,13 +55,13 @@ func reduce(operations []porcupine.Operation, explainsSwaps bool) []porcupine.Op
 	return kept
 }
 
-// fits says whether one list can have grown into the other.
-func fits(list, longest string) bool {
+// isPrefixCompatible reports whether one list is a prefix of the other.
+func isPrefixCompatible(list, longest string) bool {
 	return longest == "" || strings.HasPrefix(longest+",", list+",") || strings.HasPrefix(list, longest+",")
 }
 
-// proves names the values that must have been written before this operation ended.
-func proves(op operation) []string {
+// observedValues returns the values that must have been written before this operation returned.
+func observedValues(op operation) []string {
 	switch {
 	case op.Kind == "read" && op.Object == "list":
 		return strings.Split(op.Value, ",")
