@@ -1,4 +1,4 @@
-/** What its probes say while the API server, or a namespace of those chosen, is not to be had. */
+/** Tests the controller and its probes while the API server or a watched namespace is unavailable. */
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
 import { Controller } from "./controller";
@@ -26,12 +26,12 @@ import {
 const MINUTE = 60_000;
 const NAMESPACES = ["retail", "lost"];
 
-/** An API server that refuses what one has no rights to, and can be away or broken as a whole. */
+/** An API server that can deny access to namespaces, fail or hang. */
 class Api extends FakeKube implements Watchable {
   readonly withoutRights = new Set<string>();
-  /** Kinds that nobody has installed. */
+  /** The kinds whose CRDs are not installed. */
   readonly absent = new Set<string>();
-  /** Lists fail so; "hangs" = they never end. */
+  /** The HTTP status with which lists fail, or "hangs" if they never return. */
   trouble: number | "hangs" | undefined;
   readonly asked: string[] = [];
   private readonly streams: { query: Query; heard: WatchListener; end: (error: Error) => void }[] = [];
@@ -62,7 +62,7 @@ class Api extends FakeKube implements Watchable {
     }
   }
 
-  /** Something is made, and every watch of it hears of it. */
+  /** Stores an object and notifies the matching watches. */
   make(object: KubeObject): void {
     this.put(object);
     const stored = this.all(object.kind).at(-1) ?? object;
@@ -74,10 +74,7 @@ class Api extends FakeKube implements Watchable {
     }
   }
 
-  /**
-   * The rights in a namespace are gone. Open watches go on till they are cut: rights are looked at at the
-   * start.
-   */
+  /** Open watches continue until they are cut, because permissions are checked only when a watch starts. */
   takeRights(namespace: string): void {
     this.withoutRights.add(namespace);
   }
@@ -108,7 +105,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** A controller with its watches, whose runs are only noted. */
+/** Starts a controller with watches, whose reconciles are only recorded. */
 function begin(namespaces: readonly string[], extraWatches: readonly Watch[] = []) {
   const lines: { message: string; namespace?: string }[] = [];
   const line = (details: object, message: string) => void lines.push({ ...details, message });
@@ -156,8 +153,8 @@ const operationIn = (namespace: string): KubeObject => ({
   metadata: { name: "again", namespace },
 });
 
-describe("the API server", () => {
-  test("is away for an hour: the process is not ended, and goes on when it is back", async () => {
+describe("the controller", () => {
+  test("stays live during an hour-long API server outage, and resumes afterwards", async () => {
     const { dead, unready, ran } = begin([]);
     await pass(MINUTE);
     api.put(clusterIn("retail"));
@@ -174,7 +171,7 @@ describe("the API server", () => {
     expect(dead()).toEqual([]);
   });
 
-  test("is away at the start: alive, not ready", async () => {
+  test("is live but not ready if the API server is unavailable at startup", async () => {
     api.trouble = 0;
     const { dead, unready } = begin([]);
     await pass(20 * MINUTE);
@@ -182,7 +179,7 @@ describe("the API server", () => {
     expect(unready()).toEqual(["no sweep has succeeded yet"]);
   });
 
-  test("answers, and still no sweep succeeds: a new process may help", async () => {
+  test("fails its liveness probe if resyncs keep failing although the API server responds", async () => {
     const { dead } = begin([]);
     await pass(MINUTE);
     api.trouble = 422;
@@ -192,14 +189,14 @@ describe("the API server", () => {
     expect(dead()).toEqual([expect.stringMatching(/^no sweep succeeded for 3\d\d s, though/)]);
   });
 
-  test("never ends a list: a sweep that hangs is no sweep", async () => {
+  test("fails its liveness probe if resyncs hang", async () => {
     api.trouble = "hangs";
     const { dead } = begin([]);
     await pass(6 * MINUTE);
     expect(dead()).toEqual(["no sweep ended for 360 s"]);
   });
 
-  test("gives no right at all: not ready, and told, but no restart would help", async () => {
+  test("is live but not ready without any permissions", async () => {
     NAMESPACES.forEach((namespace) => api.takeRights(namespace));
     const { dead, unready } = begin(NAMESPACES);
     await pass(20 * MINUTE);
@@ -208,7 +205,7 @@ describe("the API server", () => {
   });
 });
 
-test("a Secret of a MySQLUser is told, though no cluster has it", async () => {
+test("watches the Secret of a MySQLUser although no cluster owns it", async () => {
   const noted: string[] = [];
   const note = ({ metadata: { name } }: KubeObject): void => void noted.push(name);
   const secrets = { apiVersion: "v1", kind: "Secret", labelled: [LABEL.user], metadataOnly: true };
@@ -220,7 +217,7 @@ test("a Secret of a MySQLUser is told, though no cluster has it", async () => {
   expect(noted).toEqual(["orders-api"]);
 });
 
-test("a kind that is not installed harms nobody", async () => {
+test("stays healthy when a CRD is not installed", async () => {
   api.absent.add("MySQLRestore");
   const { dead, unready, cache, lines } = begin([]);
   await pass(20 * MINUTE);
@@ -229,7 +226,7 @@ test("a kind that is not installed harms nobody", async () => {
   expect(lines.length).toBeLessThan(45); // Once in 30 to 60 seconds.
 });
 
-test("what agents publish amid a failover wakes its cluster once, when that is over", async () => {
+test("coalesces the EndpointSlice changes of a failover into one delayed reconcile", async () => {
   const { ran } = begin([]);
   await pass(MINUTE);
   const slice = (name: string, kind = "EndpointSlice"): KubeObject => ({
@@ -249,7 +246,7 @@ test("what agents publish amid a failover wakes its cluster once, when that is o
   expect(ran).toEqual(["retail/shop", "retail/shop"]);
 });
 
-test("nothing wakes a cluster for two seconds after its primary's pod is deleted", async () => {
+test("delays reconciles for two seconds after the primary's pod is deleted", async () => {
   const { ran } = begin([]);
   await pass(MINUTE);
   const pod = (role: string): KubeObject => ({
@@ -272,8 +269,8 @@ test("nothing wakes a cluster for two seconds after its primary's pod is deleted
   expect(ran).toHaveLength(2);
 });
 
-describe("of two namespaces one", () => {
-  test("does not exist yet: the other is looked after; when it comes, it is, too", async () => {
+describe("with two watched namespaces", () => {
+  test("manages one while the other does not exist, and the other once it appears", async () => {
     api.takeRights("lost");
     const { dead, unready, refused, ran, operations, lines, cache } = begin(NAMESPACES);
     await pass(MINUTE);
@@ -284,12 +281,12 @@ describe("of two namespaces one", () => {
     expect(cache.syncedIn("lost")).toBe(false);
     await pass(30 * MINUTE);
     expect([dead(), unready(), refused()]).toEqual([[], [], ["lost"]]);
-    // At 0, 5 and 15 minutes, whatever was asked meanwhile.
+    // Logged at 0, 5 and 15 minutes, regardless of the number of requests.
     expect(lines.filter(({ message }) => message.includes("left out"))).toHaveLength(3);
     const before = api.asked.filter((namespace) => namespace === "lost").length;
     await pass(10 * MINUTE);
     const perMinute = (api.asked.filter((namespace) => namespace === "lost").length - before) / 10;
-    // Seventeen watches, each once in 30 to 60 seconds, and the sweep's two lists.
+    // Seventeen watches each retry every 30 to 60 seconds, and the resync makes two lists.
     expect(perMinute).toBeLessThan(40);
 
     api.withoutRights.clear();
@@ -299,7 +296,7 @@ describe("of two namespaces one", () => {
     expect(lines.at(-1)).toMatchObject({ namespace: "lost", message: "namespace is looked after again" });
     expect(cache.syncedIn("lost")).toBe(true);
     expect(ran).toContain("lost/shop");
-    // By a watch now, not by a sweep.
+    // Changes now arrive through the watch, without waiting for a resync.
     const seen = ran.length;
     api.make(sample({}, { namespace: "lost", name: "web" }));
     api.make(operationIn("lost"));
@@ -308,7 +305,7 @@ describe("of two namespaces one", () => {
     expect(operations).toEqual(["lost/again"]);
   });
 
-  test("loses its rights: no failure of the other, and what was known of it is not believed any more", async () => {
+  test("stops trusting the cache of one that denies access, and keeps managing the other", async () => {
     const { dead, unready, refused, ran, cache } = begin(NAMESPACES);
     const pod = { name: "shop-0-0", labels: { [LABEL.cluster]: "shop" } };
     for (const namespace of NAMESPACES) {

@@ -1,4 +1,3 @@
-/** Whatever a reconciler does, its run takes one thing away. */
 import { expect, test } from "vitest";
 import { FakeAgents, FakeKube } from "../../testkit/controller/fakes";
 import { guardedPorts, DisruptionGuard, SecondDisruption } from "./disruption";
@@ -50,7 +49,7 @@ function world(): World {
   };
 }
 
-test.each(Object.keys(ACTS))("%s: nothing else after it", async (act) => {
+test.each(Object.keys(ACTS))("rejects every other disruption after %s", async (act) => {
   const { turn, ports, done } = world();
   await ACTS[act](ports);
   expect(turn.taken).toBe(act);
@@ -60,14 +59,14 @@ test.each(Object.keys(ACTS))("%s: nothing else after it", async (act) => {
   expect(done()).toEqual(before);
 });
 
-test("one whose call failed may have arrived: it counts", async () => {
+test("counts a failed request as a disruption, because it may have taken effect", async () => {
   const { turn, ports } = world();
   const gone = { spec: { replicas: 0 } };
   await expect(ports.kube.patch(set("shop-9"), gone)).rejects.toThrow("not found");
   expect(turn.taken).toBe("the end of pods");
 });
 
-test("one that the API server refused was not carried out: others may act, it alone is stuck", async () => {
+test("allows another disruption after the API server has rejected the first", async () => {
   const { turn, ports, kube } = world();
   kube.delete = () => Promise.reject(new KubeError(403, "delete pod", "a policy forbids it"));
   await expect(ports.kube.delete(pod("shop-1"))).rejects.toThrow("a policy forbids it");
@@ -76,7 +75,7 @@ test("one that the API server refused was not carried out: others may act, it al
   await expect(ports.kube.delete(pod("shop-1"))).rejects.toThrow(SecondDisruption);
 });
 
-test("a volume that went keeps the turn, though the pod's removal is refused", async () => {
+test("still counts a volume deletion when the pod's deletion is rejected", async () => {
   const { turn, ports, kube } = world();
   await ports.kube.delete(claim("shop-1"));
   kube.delete = () => Promise.reject(new KubeError(403, "delete pod", "a policy forbids it"));
@@ -84,7 +83,7 @@ test("a volume that went keeps the turn, though the pod's removal is refused", a
   expect(turn.taken).toBe("the removal of shop-1");
 });
 
-test("volume, pod and StatefulSet of one instance go together, as do the pods of a cluster that is stopped", async () => {
+test("counts removing one instance's objects, or stopping all pods, as one disruption", async () => {
   const one = world();
   await one.ports.kube.delete(claim("shop-1"));
   await one.ports.kube.delete(pod("shop-1"));
@@ -94,7 +93,7 @@ test("volume, pod and StatefulSet of one instance go together, as do the pods of
   await all.ports.kube.patch(set("shop-3"), { spec: { replicas: 0 } });
 });
 
-test("what takes nothing away is free", async () => {
+test("does not count scaling up or deleting a Service as a disruption", async () => {
   const { turn, ports } = world();
   await ports.kube.patch(set("shop-1"), { spec: { replicas: 1 } });
   await ports.kube.delete({ apiVersion: "v1", kind: "Service", name: "shop-old", ...at });

@@ -1,10 +1,10 @@
 /**
- * One disruption a run. A run looks at its cluster first, then acts; once it has taken something away (an
- * instance or its volume, leadership, an agent that is replaced), what it saw is old. Two features that
- * decide by the same look would each count on the one that the other takes: of three voters one would be
- * left. So the ports of a run carry out one disruption and refuse every other, whichever feature asks; the
- * next run looks anew. A feature that asks `taken` first says so in the status instead of failing; the safety
- * does not rest on its manners.
+ * Allows only one disruption per reconcile, such as deleting a pod or volume, a switchover or an agent
+ * update. A disruption makes the observations stale. Two reconcilers acting on the same observations could
+ * each rely on the member that the other removes, leaving one voter of three.
+ *
+ * The clients therefore reject a second disruption, whichever reconciler requests it. A reconciler can check
+ * `taken` first in order to report a wait instead of failing, but safety does not depend on that.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { Agents } from "../../agentClient/agents";
@@ -13,7 +13,7 @@ import { isUndone } from "../../kube/errors";
 import { withMethods, wrapKube } from "../../kube/wrap";
 import type { Kube } from "../../kube/port";
 
-/** A second one in the same run; nothing was done. */
+/** The rejected disruption was not performed. */
 export class SecondDisruption extends Error {
   constructor(
     readonly what: string,
@@ -24,28 +24,24 @@ export class SecondDisruption extends Error {
   }
 }
 
-/** Of one run. */
+/** Each reconcile has its own guard. */
 export class DisruptionGuard {
   private first: string | undefined;
-  /** A leader has agreed to hand over. */
+  /** The primary has accepted a switchover request. */
   isHandingOver = false;
 
-  /**
-   * @param isInstance whether a name is that of one of the cluster's instances: a feature's own pods and
-   * volumes come and go freely
-   */
+  /** `isInstance` identifies the cluster's members. Deleting other pods and volumes is not a disruption. */
   constructor(readonly isInstance: (name: string) => boolean = () => true) {}
 
-  /** What this run has taken away, as a noun; undefined = nothing yet: what was observed holds. */
+  /** The disruption that this reconcile has started, if any, as a noun phrase. */
   get taken(): string | undefined {
     return this.first;
   }
 
   /**
-   * Before the call, and for good: of one that fails nobody knows whether it arrived. But one that the API
-   * server refused was not carried out: a removal that a policy forbids for ever must not hold up all others
-   * for ever.
-   * @throws SecondDisruption; what the call throws
+   * Records the disruption before the call, and keeps it after a failure, because the request may have taken
+   * effect. A definite rejection by the API server clears it, so that a permanently forbidden deletion does
+   * not block all other work. Throws a SecondDisruptionError if another disruption has started.
    */
   async during<T>(what: string, call: () => Promise<T>): Promise<T> {
     if (this.first !== undefined && this.first !== what) throw new SecondDisruption(what, this.first);
@@ -60,21 +56,19 @@ export class DisruptionGuard {
   }
 }
 
-/**
- * Why nothing else is taken away in this run, as the end of a sentence "waits for"; undefined = it may be.
- */
+/** Returns a `waitsFor` phrase if this reconcile has already started a disruption. */
 export function afterDisruption({ taken }: Pick<DisruptionGuard, "taken">): string | undefined {
   return taken && `its turn, after ${taken}`;
 }
 
-/** Which instance an object of such a kind and name would be part of. */
+/** Derives the instance name from an object's name. */
 const INSTANCE: Readonly<Record<string, (name: string) => string>> = {
   StatefulSet: (name) => name,
   Pod: (name) => name.replace(/-0$/, ""),
   PersistentVolumeClaim: (name) => name.replace(/^data-(.*)-0$/, "$1"),
 };
 
-/** The same ports, which take one thing away and no more. */
+/** Wraps the clients so that they allow only one disruption. */
 export function guardedPorts(
   { kube, agents }: { readonly kube: Kube; readonly agents: Agents },
   guard: DisruptionGuard,
@@ -116,7 +110,7 @@ function disruptionBy({ kind, name }: Ref, change: object): string | undefined {
   return kind === "MySQLCluster" ? byCluster(change) : undefined;
 }
 
-/** Those of a cluster that is to be stopped go together: that is one disruption. */
+/** The pods of a stopping cluster shut down together, which counts as one disruption. */
 function byInstance(name: string, { metadata, spec }: Patch): string | undefined {
   if (typeof metadata?.annotations?.[ANNOTATION.fillFrom] === "string") return removalOf(name);
   return spec?.replicas === 0 ? "the end of pods" : undefined;
@@ -124,7 +118,7 @@ function byInstance(name: string, { metadata, spec }: Patch): string | undefined
 
 function byCluster({ metadata, spec }: Patch): string | undefined {
   const { stopped, config, version, readReplicas } = spec ?? {};
-  // This run knows the former number, and could remove instances by it.
+  // This reconcile still has the previous size, and could remove instances because of it.
   if (readReplicas !== undefined) return "the change of a pool's size";
   if (stopped !== undefined) return "the change of spec.stopped";
   if (version !== undefined) return "the change of spec.version";

@@ -1,6 +1,4 @@
-/**
- * What a feature may do to a cluster, whatever it is: features that do not exist yet, beside those that do.
- */
+/** Tests how an arbitrary additional reconciler can affect a cluster. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { FakeAgents, FakeKube, sample } from "../../testkit/controller/fakes";
 import { PlayedCluster } from "../../testkit/controller/playedCluster";
@@ -21,7 +19,7 @@ beforeEach(() => {
   w = new PlayedCluster();
 });
 
-/** The feature runs first, where whatever it does could be in the way of MySQL's pods. */
+/** The reconciler runs first, where it could block the MySQL pods. */
 function withFeature(feature: Partial<Reconciler>): void {
   const one: Reconciler = { name: "proxy", reconcile: () => Promise.resolve({}), ...feature };
   w.ports = { ...w.ports, reconcilers: [one, ...createTestReconcilers()] };
@@ -38,17 +36,17 @@ const proxy = (kind: string) => ({
   metadata: { name: "shop-proxy", namespace: "retail", labels: { "porpoise.dev/cluster": "shop" } },
 });
 
-describe("a feature that fails", () => {
+describe("a failing reconciler", () => {
   const missingKind = () => Promise.reject(new KubeError(404, "apply ServiceMonitor", "no such kind"));
 
-  test("holds up no pod: the cluster comes up, and the run is tried again", async () => {
+  test("fails the reconcile without blocking the pods", async () => {
     withFeature({ reconcile: missingKind });
     w.kube.put(sample());
     await expect(w.run()).rejects.toThrow("no such kind");
     expect(w.sets()).toEqual(["shop-0", "shop-1", "shop-2"]);
   });
 
-  test("holds up all of them where it says that they depend on it", async () => {
+  test("blocks all pods if it declares that they depend on it", async () => {
     withFeature({ reconcile: missingKind, podsDependOnIt: true });
     w.kube.put(sample());
     await expect(w.run()).rejects.toThrow("no such kind");
@@ -56,11 +54,11 @@ describe("a feature that fails", () => {
   });
 });
 
-describe("a foreign object under a name that a feature wants", () => {
+describe("a name conflict in an additional reconciler", () => {
   const apply: Reconciler["reconcile"] = async (context) =>
     withForeign(context, await context.applier.all([proxy("Deployment")]));
 
-  test("is reported, and is in nobody's way: of whatever kind it is", async () => {
+  test("is reported without blocking the pods", async () => {
     withFeature({ reconcile: apply });
     w.kube.put(foreignDeployment);
     await w.ready();
@@ -71,7 +69,7 @@ describe("a foreign object under a name that a feature wants", () => {
   });
 });
 
-describe("what a feature takes away", () => {
+describe("a deletion by an additional reconciler", () => {
   const at = { namespace: "retail" };
   const scratch = [
     { apiVersion: "v1", kind: "PersistentVolumeClaim", name: "data-shop-backup-0", ...at },
@@ -79,7 +77,7 @@ describe("what a feature takes away", () => {
     { apiVersion: "apps/v1", kind: "StatefulSet", name: "shop-proxy", ...at },
   ];
 
-  test("counts as a disruption only where it is an instance's", async () => {
+  test("counts as a disruption only if the object belongs to an instance", async () => {
     const guard = new DisruptionGuard((name) => ["shop-0", "shop-1"].includes(name));
     const { kube } = guardedPorts({ kube: new FakeKube(), agents: new FakeAgents() }, guard);
     for (const ref of scratch) await kube.delete(ref);
@@ -92,7 +90,7 @@ describe("what a feature takes away", () => {
     for (const ref of scratch) await kube.delete(ref);
   });
 
-  test("leaves the run free to restart an instance", async () => {
+  test("does not prevent a restart in the same reconcile", async () => {
     const [removed = { apiVersion: "v1", kind: "Pod", name: "", ...at }] = scratch;
     const last: Reconciler = {
       name: "backups",
@@ -118,13 +116,13 @@ test.each([
     { cluster: "shop", clusterNamespace: "retail" },
     "retail/shop",
   ],
-])("an object about %s cluster wakes that one", (_, metadata, spec, expected) => {
+])("an object that refers to %s cluster enqueues that cluster", (_, metadata, spec, expected) => {
   const labels = { "porpoise.dev/cluster": "shop" };
   for (const kind of ["MySQLUser", "MySQLOperation", "MySQLBackup"])
     expect(clusterOf({ kind, metadata: { name: "one", ...metadata, labels }, spec })).toBe(expected);
 });
 
-test("what is added to the API server's port passes through everything that is put around it", async () => {
+test("passes a new client method through every wrapper", async () => {
   class Later extends FakeKube {
     evict = (pod: string) => Promise.resolve(`evicted ${pod}`);
   }
@@ -140,7 +138,7 @@ test("what is added to the API server's port passes through everything that is p
   expect(await (kube as Kube & Later).evict("shop-0-0")).toBe("evicted shop-0-0");
 });
 
-test("metrics and logs keep the names of the features", () => {
+test("keeps the reconciler names that metrics and logs use", () => {
   expect(describeReconcilers().map(({ name }) => name)).toEqual([
     ...[
       "catalog",

@@ -1,6 +1,6 @@
 /**
- * Clusters with which nothing is done: paused, refused, being deleted, or not there. What runs continues as
- * it is, and every feature tells what was asked of it here what that waits for.
+ * Handles clusters that are not reconciled normally, because they are paused, rejected, being deleted or
+ * missing. Each reconciler reports on its pending requests why they are waiting.
  */
 import type { ConditionType } from "../../api/kinds/conditions";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -23,14 +23,13 @@ import type { Blocker, Condition, Status } from "./status/facts";
 import { statusOf } from "./status/status";
 import { writeStatus } from "./writeStatus";
 
-/** There is no such cluster, or no longer. */
 export async function missing(ports: Ports, key: string): Promise<RunResult | undefined> {
   ports.meter?.agents(key, undefined);
   const name = key.split("/")[1] ?? "";
   return hold(ports, { key, waitsFor: `cluster ${name}, which does not exist` });
 }
 
-/** It is being deleted: what it does not own itself goes by our hand. */
+/** Tears down the objects that the garbage collector does not delete. */
 export async function remove(ports: Ports, cluster: Cluster): Promise<RunResult | undefined> {
   const { kube, now } = ports;
   await hold(ports, { key: keyOf(cluster), cluster });
@@ -53,8 +52,8 @@ export async function pause(ports: Ports, cluster: Cluster): Promise<RunResult |
 }
 
 /**
- * What runs continues, its certificates too: a rule that came with a release must not end a cluster months
- * later. The object says why nothing else of it is done.
+ * Reports the validation error. The pods keep running and certificates are still renewed, so that a rule
+ * added in a new release does not take a cluster down months later.
  */
 export async function refuse(
   ports: Ports,
@@ -82,10 +81,7 @@ async function leaveRunning(
   return again.length === 0 ? undefined : { requeueAfterMs: Math.min(...again) };
 }
 
-/**
- * Nothing is known of it, for the API server refuses to tell: its status says so, and else what it said last.
- * @throws that
- */
+/** Reports a rejection by the API server in Stalled, keeps the rest of the status, and throws the errors. */
 export async function blind(ports: Ports, cluster: Cluster, failed: readonly unknown[]): Promise<never> {
   const refusal = refusalOf(failed);
   const conditions = refusal && restated(ports, cluster, ["Stalled"], refusal);
@@ -95,8 +91,8 @@ export async function blind(ports: Ports, cluster: Cluster, failed: readonly unk
 }
 
 /**
- * Every feature tells what was asked of it here. @returns when to come again: what waits may be cancelled, or
- * too late
+ * Lets each reconciler update its pending requests. Requeues while any remain, because they can be cancelled
+ * or time out.
  */
 async function hold(ports: Ports, held: Omit<HeldCluster, "now">): Promise<RunResult | undefined> {
   const waits: number[] = [];
@@ -107,7 +103,7 @@ async function hold(ports: Ports, held: Omit<HeldCluster, "now">): Promise<RunRe
   return waits.length === 0 ? undefined : { requeueAfterMs: Math.min(...waits) };
 }
 
-/** The conditions as they are, but for these, which are made anew without a look at the instances. */
+/** Rebuilds the given conditions without observing the instances, and keeps the others. */
 function restated(
   { settings, now, reconcilers }: Ports,
   cluster: Cluster,
@@ -122,9 +118,8 @@ function restated(
 }
 
 /**
- * What members that run need, such as certificates and room: without them they would fall silent. Each,
- * whatever becomes of the others. @returns how soon one of them wants to look again, ms. @throws what they
- * threw
+ * Runs the reconcilers that running members cannot do without, such as certificate renewal and volume
+ * expansion. All of them run before any error is thrown. Returns the shortest requeue delay in ms.
  */
 async function keepAlive(ports: Ports, cluster: Cluster): Promise<number | undefined> {
   const { namespace, name } = cluster.metadata;

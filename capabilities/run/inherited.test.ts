@@ -3,7 +3,7 @@ import { PlayedCluster } from "../../testkit/controller/playedCluster";
 
 const inheritedMetadata = { labels: { team: "retail" }, annotations: { "cost/center": "4711" } };
 
-test("everything that is made for the cluster has them, its pods too, and keeps its own", async () => {
+test("adds inherited metadata to every object and pod without overriding their own", async () => {
   const w = new PlayedCluster();
   await w.ready({ inheritedMetadata, pod: { labels: { team: "shop" } } });
   const others = ["MySQLCluster", "Event", "EndpointSlice", "Pod", "PersistentVolumeClaim"];

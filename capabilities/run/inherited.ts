@@ -1,6 +1,6 @@
 /**
- * `spec.inheritedMetadata`: labels and annotations on all that is made for a cluster. The ports add them, so
- * that no feature need think of it. Pods have them by their template (api/plan/groups.ts).
+ * Adds `spec.inheritedMetadata` to every object of a cluster by wrapping the clients, so that reconcilers
+ * need not handle it. Pods get it through their template (api/plan/groups.ts).
  */
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../kube/objects";
@@ -9,7 +9,7 @@ import type { Ports } from "./ports";
 
 type Inherited = NonNullable<MySQLClusterSpec["inheritedMetadata"]>;
 
-/** What an object says of itself stays. Events are about the cluster, and no part of it. */
+/** The object's own values take precedence. Events are not part of the cluster and inherit nothing. */
 export function withInherited<T extends KubeObject>(object: T, { labels, annotations }: Inherited): T {
   if (object.kind === "Event") return object;
   const { metadata } = object;

@@ -9,14 +9,14 @@ const named = readSettings({ PORPOISE_IMAGE: "ours", PORPOISE_MYSQL_IMAGE: "corp
 const NOTE = "porpoise.dev/mysql-image";
 
 interface Case {
-  /** Of the StatefulSet that is there. */
+  /** The image of the existing StatefulSet. */
   readonly runs?: string;
   readonly settings?: typeof standard;
   readonly spec?: Parameters<typeof sample>[0];
   readonly note?: string;
 }
 
-/** The repository for a cluster, and what is written down of it. */
+/** Returns the chosen repository and the annotation. */
 async function engineOf({ runs, settings = standard, spec = {}, note }: Case) {
   const kube = new FakeKube();
   const labels = { "porpoise.dev/cluster": "shop", "app.kubernetes.io/component": "instance" };

@@ -1,8 +1,8 @@
 /**
- * Where nobody names images of MySQL for the installation, a cluster keeps the repository with which it
- * began, whatever a later release has as its standard: an upgrade of Porpoise restarts no MySQL, and sends
- * no node to a registry that it may not reach. Chosen once, and written down where admission reads it, too.
- * An image that it has taken from a catalog comes before that.
+ * Unless the installation configures a MySQL image repository, a cluster keeps the one that it was created
+ * with, even if a later release changes the default. Upgrading Porpoise thus neither restarts MySQL nor needs
+ * a registry that nodes may be unable to reach. The choice is stored in an annotation, which admission also
+ * reads. An image from a catalog takes precedence.
  */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -12,7 +12,7 @@ import { refOf, type StatefulSet } from "../../kube/objects";
 import { defaulted, type Cluster } from "../cluster/cluster";
 import type { Ports } from "./ports";
 
-/** The ports, with the images that are this cluster's. */
+/** Returns the dependencies with this cluster's MySQL image in their settings. */
 export async function keepingEngine(ports: Ports, cluster: Cluster): Promise<Ports> {
   const { settings } = ports;
   const taken = takenImage(cluster);
@@ -24,7 +24,7 @@ export async function keepingEngine(ports: Ports, cluster: Cluster): Promise<Por
   return { ...ports, settings: { ...settings, engineRepository: repository, images } };
 }
 
-/** Writes it down, with ports of keepingEngine. @returns the object as it is stored */
+/** Takes the result of `withPinnedMysqlImage`, and returns the stored cluster. */
 export async function noteEngine({ kube, settings }: Ports, cluster: Cluster): Promise<Cluster> {
   if (!settings.keepsEngine || keptEngine(cluster) !== undefined) return cluster;
   const { engineRepository = settings.images.engine } = settings;
@@ -33,7 +33,8 @@ export async function noteEngine({ kube, settings }: Ports, cluster: Cluster): P
 }
 
 /**
- * Of a cluster that a former release made; undefined = there are none, or their image is the spec's choice.
+ * For a cluster from an earlier release. Returns undefined if there are no StatefulSets or `spec.image` is
+ * set.
  */
 async function engineOfPods({ kube }: Ports, { metadata, spec }: Cluster): Promise<string | undefined> {
   if (spec.image !== undefined) return undefined;

@@ -1,4 +1,4 @@
-/** Namespaces take turns: who has many clusters, or agents that never answer, keeps nobody else's waiting. */
+/** A namespace with many clusters or unresponsive agents must not delay other namespaces. */
 import { expect, test } from "vitest";
 import { Lane } from "./lane";
 import { WorkQueue } from "./queue";
@@ -27,7 +27,7 @@ function queue(parallel: number, ofNamespace?: number) {
   return { subject, ran, next };
 }
 
-test("another's cluster comes next, however many of one namespace wait", async () => {
+test("alternates between namespaces, however many keys one of them has", async () => {
   const { subject, ran, next } = queue(1);
   for (let i = 0; i < 1_000; i++) subject.add(`sales/c${i}`);
   subject.add("retail/shop");
@@ -36,7 +36,7 @@ test("another's cluster comes next, however many of one namespace wait", async (
   expect(ran).toEqual(["sales/c0", "sales/c1", "retail/shop", "sales/c2"]);
 });
 
-test("no namespace has all places, so one is free for others at once", async () => {
+test("keeps a worker free for other namespaces", async () => {
   const { subject, ran, next } = queue(4, 3);
   for (let i = 0; i < 10; i++) subject.add(`sales/c${i}`, i % 2 === 0 ? "news" : "routine");
   await settle();
@@ -48,7 +48,7 @@ test("no namespace has all places, so one is free for others at once", async () 
   expect(ran).toHaveLength(5);
 });
 
-test("the one that waits longest, wherever it is", () => {
+test("finds the oldest key across namespaces", () => {
   const lane = new Lane();
   expect(lane.oldestMs).toBeUndefined();
   lane.add("a/1", 7);

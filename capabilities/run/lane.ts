@@ -1,22 +1,22 @@
 /**
- * Keys ("namespace/name") that wait for a run: a namespace's in the order they came, the namespaces in turns.
- * Who has a thousand clusters keeps another's waiting no longer than who has one.
+ * Holds waiting keys ("namespace/name"), in arrival order within a namespace and round-robin between
+ * namespaces. A tenant with a thousand clusters delays others no more than a tenant with one.
  */
 export class Lane {
-  /** By namespace; since when each key waits. */
+  /** The time at which each key was added, by namespace. */
   private readonly waiting = new Map<string, Map<string, number>>();
 
   get size(): number {
     return [...this.waiting.values()].reduce((sum, keys) => sum + keys.size, 0);
   }
 
-  /** Since when the key waits that waits longest; undefined = none does. */
+  /** The time at which the oldest key was added, if there is one. */
   get oldestMs(): number | undefined {
     const first = [...this.waiting.values()].flatMap((keys) => [...keys.values()]);
     return first.length === 0 ? undefined : first.reduce((a, b) => Math.min(a, b));
   }
 
-  /** Since when it waits; undefined = it does not. */
+  /** Returns when the key was added, or undefined if it is not waiting. */
   since(key: string): number | undefined {
     return this.waiting.get(namespaceOf(key))?.get(key);
   }
@@ -38,7 +38,7 @@ export class Lane {
     this.waiting.clear();
   }
 
-  /** The next key of a namespace that may have one more; then it is the others' turn. */
+  /** Takes the next key from a namespace that is below its limit, and moves that namespace to the back. */
   take(mayRun: (namespace: string) => boolean): string | undefined {
     for (const [namespace, keys] of this.waiting) {
       const [key] = keys.keys();

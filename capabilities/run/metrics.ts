@@ -1,4 +1,4 @@
-/** The controller's own metrics (docs/monitoring.md); the monitor's port serves them. */
+/** The controller's metrics (docs/monitoring.md), which the health server exposes. */
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import { isBad, type Condition } from "../../api/kinds/conditions";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -7,17 +7,16 @@ import type { WatchAge } from "../../kube/watches";
 import type { NamespaceState } from "../../kube/refusedNamespaces";
 import type { Meter } from "./runReconcilers";
 
-/** What is asked at each scrape. */
+/** These functions are called on each scrape. */
 export interface Sources {
   readonly depth: () => number;
-  /** ms */
   readonly oldestMs: () => number;
   readonly watches: () => readonly WatchAge[];
-  /** The chosen namespaces; none where all are looked after. */
+  /** The watched namespaces. Empty if all namespaces are watched. */
   readonly namespaces: () => readonly NamespaceState[];
-  /** As a watch has them: their conditions are told. */
+  /** The cached clusters, whose conditions are exported. */
   readonly known?: () => readonly Pick<MySQLCluster, "metadata" | "status">[];
-  /** By "namespace/name" of the cluster. */
+  /** `cluster` is "namespace/name". */
   readonly backups?: () => readonly { readonly cluster: string; readonly endedSeconds: number }[];
   readonly archives?: () => readonly {
     readonly cluster: string;
@@ -32,7 +31,10 @@ export interface Metrics extends Meter {
   readonly runs: Counter<"result">;
   readonly runSeconds: Histogram;
   readonly retries: Counter;
-  /** Unix time of the last sweep that succeeded; an old one means a controller that is alive and deaf. */
+  /**
+   * The time of the last successful resync. An old value indicates a controller that is running but not
+   * working.
+   */
   readonly lastSweep: Time;
   readonly clusters: Gauge<"phase">;
   readonly api: (call: ApiCall) => void;
@@ -41,13 +43,13 @@ export interface Metrics extends Meter {
 }
 
 interface Time {
-  /** Seconds since 1970. */
+  /** Takes Unix time. */
   set(seconds: number): void;
 }
 
 const SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 15];
 
-/** All of them, in a registry of their own. */
+/** Creates the metrics in a new registry. */
 export function makeMetrics(sources: Sources): Metrics {
   const registry = new Registry();
   const registers = [registry];
@@ -86,12 +88,12 @@ export function makeMetrics(sources: Sources): Metrics {
 
 interface Names {
   readonly name: string;
-  /** Dashboards and alerts may ask for it yet. */
+  /** The previous name, which dashboards and alerts may still use. */
   readonly former: string;
   readonly help: string;
 }
 
-/** A Unix time under both names. */
+/** Exports the value under both names. */
 function time(registers: Registry[], { name, former, help }: Names): Time {
   const gauges = [
     new Gauge({ name, help, registers }),
@@ -151,7 +153,7 @@ function archived(registers: Registry[], { archives = () => [] }: Sources): void
   );
 }
 
-/** What a condition says, for alerts: those that are good are not there. */
+/** Exports only unhealthy conditions, for alerting. */
 function troubles(registers: Registry[], { known = () => [] }: Sources): void {
   new Gauge({
     name: "porpoise_cluster_trouble",

@@ -11,173 +11,174 @@ import type { ForeignObject } from "../../kube/foreign";
 import type { Awaited, FoundArchive, Kept, NoSnapshots, Summary } from "./observedBackups";
 
 export interface Observed {
-  /** The controller's own, towards the agents. */
+  /** The controller's client credentials for the agents. */
   readonly credentials: Credentials;
-  /** What a person has to correct in the accounts' Secrets, in a sentence each. */
+  /** Problems in the account Secrets that the user must correct, each as a sentence. */
   readonly secrets: {
-    /** Keys without which no pod starts. */
+    /** Missing keys, without which no pod starts. */
     readonly lacking?: string;
-    /** Names that nobody can log in with. */
+    /** Malformed names, which cannot be used to log in. */
     readonly frayed?: string;
-    /** Logins of a follower that are not those of the other cluster. */
+    /** Credentials of a replica cluster that differ from its source's. */
     readonly differs?: string;
   };
   /** The host in the Secrets of the cluster's applications. */
   readonly applicationHost: string;
-  /** Of the instances; of each pool by its name. */
+  /** The instances' MySQL options, followed by those of each pool. */
   readonly options: Options;
   readonly poolOptions: Readonly<Record<string, Options>>;
   readonly instances: readonly ObservedInstance[];
-  /** Objects under the cluster's names that are not its own: all that were met until now. */
+  /**
+   * The name conflicts found so far: objects that have one of the cluster's names but do not belong to it.
+   */
   readonly foreign: readonly ForeignObject[];
-  /** A feature that pods depend on has failed: nobody knows what a new pod would run on. */
+  /** A reconciler that the pods depend on has failed, so no pod may be created. */
   readonly prerequisitesUnknown: boolean;
-  /** The data of a new cluster's first instance are fetched from a backup: until then no instance is made. */
+  /** Set while a new cluster's bootstrap data is being prepared. No instance is created until then. */
   readonly restoring: {
-    /** Where it is, as a sentence. */
+    /** The progress, as a sentence. */
     readonly message: string;
-    /** Why it does not go on by itself. */
+    /** The error that needs manual intervention. */
     readonly failure?: string;
-    /** They are made from SQL, and not fetched. */
+    /** The data is created from SQL scripts instead of being restored. */
     readonly isCreation?: boolean;
   };
-  /** The cluster that this one follows, or is about to. */
+  /** The cluster that this one replicates from, or is about to. */
   readonly site: OtherSite;
-  /** What happens to instances that are no longer wanted. */
   readonly retirement: Retirement;
   readonly rollout: Rollout;
-  /** Of those that exist; by their claims. */
+  /** The state of the existing volume claims. */
   readonly volumes: readonly VolumeState[];
-  /** Instances whose volume is given up for one of another StorageClass. */
+  /** The instances whose volumes are being replaced in order to change the StorageClass. */
   readonly exchanged: readonly string[];
-  /** A restore in place that is not concluded. */
+  /** An in-place restore that has not been concluded. */
   readonly exchange: {
-    /** Of the MySQLRestore. */
+    /** The name of the MySQLRestore. */
     readonly name: string;
-    /** Its data are being exchanged: nobody may lead until that is done, and no pod is moved. */
+    /** The data is being swapped. Until that finishes, there may be no primary and no pod restarts. */
     readonly closed: boolean;
-    /** The instance on whose volume the data from before are, or are about to be. */
+    /** The instance whose volume holds, or will hold, the pre-restore data. */
     readonly keptOn?: string;
-    /** The data are those of the cluster that this one follows. */
+    /** The restored data comes from this cluster's replication source. */
     readonly follows?: true;
   };
   /** A major upgrade cannot be checked until an agent is replaced, whatever `update.agent` says. */
   readonly needsCurrentAgents: true;
-  /** The operation that is being carried out. */
+  /** The running MySQLOperation. */
   readonly operation: {
     readonly name: string;
-    /** A leader was asked to hand over a moment ago, and nobody else is seen to lead yet. */
+    /** A switchover was just requested, and no new primary has been observed yet. */
     readonly handsOver?: boolean;
-    /** What it has begun and is not seen yet, as the end of a sentence "waits for". */
+    /** A `waitsFor` phrase for an action whose effect is not visible yet. */
     readonly settling?: string;
     /**
-     * It is over: writes so. Called when the cluster's status is written: what waits for the operation reads
-     * that next, and would find `Updating` after a stop that had succeeded.
+     * Marks the operation as finished. It is called after the cluster's status is written, or a client that
+     * waits for a stop operation could still see `Updating` afterwards.
      */
     readonly end?: () => Promise<void>;
   };
-  /** Of a cluster that is to be stopped: what the next step waits for; absent when all are down. */
+  /** Set while `spec.stopped` is true. `waitsFor` is absent once all pods are gone. */
   readonly stop: { readonly waitsFor?: string };
-  /** Absent where binary logs are not archived. */
+  /** Absent if binary logs are not archived. */
   readonly archive: FoundArchive & {
-    /** Binary logs that it has yet to read. */
+    /** The retention of binary logs that have not been archived yet. */
     readonly logs: Kept;
   };
-  /** What a new cluster begins with. */
+  /** The backup from which a new cluster was bootstrapped. */
   readonly restored: NonNullable<NonNullable<MySQLCluster["status"]>["restored"]>;
   readonly backups: {
-    /** Absent while a controller that has just started does not know them yet. */
+    /** Absent until a newly started controller has listed the backups. */
     readonly summary?: Summary;
-    /** Name of the one that is made. */
+    /** The name of the running backup. */
     readonly active?: string;
-    /** The cluster is deleted, and waits for its last backup. */
+    /** Set while a deleted cluster is waiting for its final backup. */
     readonly final?: Awaited;
-    /** Its storage takes none of a volume in use. */
+    /** The storage cannot snapshot a volume that is in use. */
     readonly noSnapshots?: NoSnapshots;
   };
-  /** What the first data of a new cluster wait for and a person must end, as a sentence. */
+  /** A bootstrap blocker that needs manual intervention, as a sentence. */
   readonly firstDataWait: string;
-  /** How the Job that fills the first volume has ended; without `error` it has succeeded. */
+  /** The result of the Job that populates the first volume. `error` is absent on success. */
   readonly bootstrapResult: { readonly error?: string };
-  /** Of a cluster whose image comes from a catalog or with a release. */
+  /** Set if the cluster's image comes from a catalog or from the Porpoise release. */
   readonly catalog: {
-    /** The next image, and what it waits for. */
+    /** The pending image update. */
     readonly next?: { readonly image: string; readonly waitsFor: string; readonly isWindow?: true };
-    /** What a person has to put right, in a sentence. */
+    /** A problem that the user must correct, as a sentence. */
     readonly fault?: string;
   };
   readonly hours: {
-    /** What the stop waits for. */
+    /** What the scheduled stop is waiting for. */
     readonly waitsFor?: string;
-    /** Why the cluster was not stopped this time. */
+    /** Why the scheduled stop was skipped. */
     readonly givenUp?: string;
   };
   readonly monitoring: {
-    /** What its pod waits for; absent = for nothing. */
+    /** What the monitoring pod is waiting for, if anything. */
     readonly waitsFor?: string;
-    /** A person has to act. */
+    /** The wait needs manual intervention. */
     readonly isStuck?: true;
   };
-  /** Volumes that are filled from a backup, by instance: how far that is, as a sentence. */
+  /** The progress of each volume that is being populated from a backup, by instance. */
   readonly filling: Readonly<Record<string, string>>;
   /** Present while an edit of spec.version is held back. */
   readonly upgradeCheck: UpgradeCheck;
   readonly preference: {
-    /** The instance that is to lead. */
+    /** The preferred primary. */
     readonly to: string;
-    /** Absent = it was asked to, in this run. */
+    /** Absent if this reconcile requested the switchover. */
     readonly waitsFor?: string;
-    /** When to look again, ms. */
+    /** The requeue delay. */
     readonly againMs?: number;
   };
   readonly proxies: {
     readonly wanted: number;
-    /** That take connections. */
+    /** The number of proxies that accept connections. */
     readonly ready: number;
-    /** `<c>` leads to them. */
+    /** Service `<c>` routes to the proxies. */
     readonly areUsed: boolean;
-    /** Why the proxy does not take its present configuration. */
+    /** Why the proxy rejects its current configuration. */
     readonly refused?: string;
-    /** Why one of them does not run. */
+    /** Why a proxy pod is not running. */
     readonly trouble?: { readonly reason: string; readonly message: string };
   };
-  /** Instances whose pods get other CPU and memory in place, and what that waits for. */
+  /** The pending in-place resizes of CPU and memory. */
   readonly resizes: readonly { readonly name: string; readonly waitsFor: string }[];
-  /**
-   * Why the primary's Service does not lead to it, in the API server's words; absent = it does, or nobody
-   * leads.
-   */
+  /** The API server's error, if the primary could not be published in its Service. */
   readonly unpublished: string;
-  /** Why the writes do not go over, though both specs ask for it, as a sentence. */
+  /** Why a switchover between clusters is not proceeding although both specs request it, as a sentence. */
   readonly siteChange: string;
   /** Why this cluster cannot replicate from the other until a user intervenes, with the remedy. */
   readonly siteFault: string;
-  /** Nothing else is done with the cluster now, and its volumes grow by themselves all the same. */
+  /** Automatic volume expansion continues although reconciliation is suspended. */
   readonly growsWhileHeld: boolean;
-  /** Of the cluster's own CA. */
+  /** The rotation state of the cluster's CA and certificates. */
   readonly rotation: {
-    /** false = `<c>-ca` is a person's own. */
+    /** False if the user supplied `<c>-ca`. */
     readonly isOurs: boolean;
-    /** When the CA that signs was made, and the oldest certificate that it signed, ms since 1970. */
+    /** When the signing CA and its oldest certificate were issued, in Unix ms. */
     readonly made: Readonly<Record<"ca" | "certificates", number>>;
-    /** Since when somebody wants new ones. */
+    /** When a rotation was last requested, in Unix ms. */
     readonly asked: Readonly<Record<"ca" | "certificates", number>>;
-    /** What the present change, or the taking up of certificates, waits for; absent = all have them. */
+    /** Absent once all members have loaded the current certificates. */
     readonly waitsFor?: string;
   };
-  /** Of a certificate that others signed: why it is not shown, and what it is not good for. */
+  /** The state of an externally issued certificate: why it is not served, or which host it does not cover. */
   readonly certified:
     | { readonly problem: string; readonly isOfIssuer?: true }
     | {
         readonly waitsFor?: string;
-        /** The host in the application's Secret: clients there that check names are refused. */
+        /**
+         * The host in the application's Secret, if it is not covered. Clients that verify the host name will
+         * fail.
+         */
         readonly lacks?: string;
       };
   readonly tls: {
-    /** Of the certificate that ends first. */
+    /** The earliest expiry among the certificates. */
     readonly notAfter: Date;
     readonly renewed: readonly string[];
-    /** mysqld's, for status.tls; absent when it cannot be read. */
+    /** mysqld's certificate, for `status.tls`. Absent if it cannot be parsed. */
     readonly shown?: { readonly issuer: string; readonly notAfter: string };
   };
 }
@@ -188,64 +189,64 @@ export type UpgradeCheck =
   | { readonly waitsFor: string; readonly needsCurrentAgents?: true };
 
 export interface OtherSite {
-  /** As the agents are told it. */
+  /** The source as it is sent to the agents. */
   readonly followed: FollowedSite;
-  /** As `status.replicaOf.source` has it. */
+  /** The value of `status.replicaOf.source`. */
   readonly name: string;
-  /** What its primary had executed when it was last told. */
+  /** The GTID set that the source's primary last reported. */
   readonly executed?: string;
-  /** Why there is no link yet, as the end of a sentence "waits for". */
+  /** A `waitsFor` phrase, set while the replication link does not exist yet. */
   readonly waitsFor?: string;
 }
 
-/** One volume: what it is to have, what it has, and why not. */
+/** The desired and actual state of one volume. */
 export interface VolumeState {
-  /** Of its claim. */
+  /** The name of the claim. */
   readonly name: string;
   readonly instance: string;
-  /** Its name in `spec.storage.extra`; absent = it holds the data. */
+  /** The name in `spec.storage.extra`. Absent for a data volume. */
   readonly extra?: string;
   readonly wantedBytes: number;
   readonly hasBytes: number;
-  /** What its growth waits for, as the end of a sentence; absent = it has what is wanted. */
+  /** A `waitsFor` phrase. Absent if the volume is in the desired state. */
   readonly waitsFor?: string;
-  /** Only a person can end that. */
+  /** The wait needs manual intervention. */
   readonly isStuck?: true;
-  /** It is to grow by itself, and is as large as it may become by that. */
+  /** Automatic expansion has reached its maximum size. */
   readonly isAtMax?: true;
-  /** Its StorageClass, and the one that it is to be exchanged for a volume of. */
+  /** The current StorageClass, and the one that the volume is moving to. */
   readonly storageClass?: string;
   readonly movesTo?: string;
-  /** It is to be exchanged for a smaller one. */
+  /** The volume will be replaced by a smaller one. */
   readonly shrinks?: true;
-  /** It is a folder of the node's disk: a larger claim gives it no room. */
+  /** The volume is a directory on the node's disk, so a larger claim adds no space. */
   readonly isFolder?: true;
 }
 
 export interface Retirement {
   readonly waiting: readonly { readonly name: string; readonly waitsFor: string }[];
-  /** StatefulSets removed in this run. */
+  /** The members whose StatefulSets this reconcile deleted. */
   readonly removed: readonly { readonly name: string; readonly volume: "retain" | "delete" | "none" }[];
 }
 
-/** Restarts and renewals that this run found to be done, and the step it took. */
+/** The pending restarts and agent updates, and the step that this reconcile performed. */
 export interface Rollout {
   readonly outdated: readonly { readonly name: string; readonly why: string }[];
-  /** What the next step waits for; undefined when one was taken, or none is due. */
+  /** Absent if a step was performed or none is due. */
   readonly waitsFor?: string;
   /** The pod that was restarted. */
   readonly restarted?: { readonly name: string; readonly why: string };
-  /** A person restarts (update.strategy onDelete). */
+  /** The user restarts the pods (`update.strategy: onDelete`). */
   readonly byHand: boolean;
-  /** The next step waits for a person's word, not for time (update.canary, update.primary). */
+  /** The next step needs the user's approval (`update.canary`, `update.primary`). */
   readonly byPerson?: true;
-  /** It waits for a maintenance window. */
+  /** The next step is waiting for a maintenance window. */
   readonly isWindow?: true;
-  /** When the change was first seen that these restarts are for (RFC 3339); absent = there are none. */
+  /** When the change that needs these restarts was first seen (RFC 3339). */
   readonly since?: string;
 }
 
-/** Foreign objects that a feature met, with those that were met before it. */
+/** Appends a reconciler's name conflicts to those found earlier. */
 export function withForeign(
   { observed }: { readonly observed: Partial<Observed> },
   found: readonly ForeignObject[],

@@ -1,4 +1,4 @@
-/** Another cluster with the same data: where it is, and how its agents and this one's are given orders. */
+/** Clients for sending replication requests to the agents of this cluster and of its peer cluster. */
 import { addressOf, type AgentAddress, type Credentials } from "../../agentClient/agents";
 import { API_VERSION, names } from "../../api/kinds/names";
 import type { SiteAnswer, SiteRequest } from "../../api/wire/site";
@@ -11,7 +11,7 @@ export interface Place {
   readonly namespace: string;
 }
 
-/** Of "namespace/name". */
+/** Parses "namespace/name". */
 export function placeIn(text = ""): Place | undefined {
   const [namespace, name] = text.split("/");
   return namespace && name ? { namespace, name } : undefined;
@@ -22,9 +22,8 @@ export const clusterRef = ({ name, namespace }: Place) => ({
   ...{ namespace, name },
 });
 
-/** Whoever leads one of the clusters. */
 export interface SiteLeader {
-  /** @throws Error with its reason */
+  /** Throws an error with the agent's reason if the request is rejected. */
   order(request: SiteRequest): Promise<SiteAnswer>;
 }
 
@@ -37,8 +36,8 @@ export function ownLeader(context: Context, name: string): SiteLeader | undefine
 }
 
 /**
- * The primary of a cluster in another Kubernetes, as the own leader reads it: it takes no orders.
- * `whileAsking`: a follower that does not ask for the writes any more has not answered.
+ * Reads the primary in another Kubernetes cluster through this cluster's primary. It accepts no commands.
+ * With `whileAsking`, a replica cluster that no longer requests promotion counts as a failure.
  */
 export const farLeader = (own: SiteLeader, { whileAsking = false } = {}): SiteLeader => ({
   async order(request) {
@@ -59,7 +58,7 @@ export async function leaderOf(
   return agent && { order: (request) => context.agents.orderSite(...agent, request) };
 }
 
-/** Of an instance of the other cluster; undefined = it has no pod with an address. */
+/** Returns undefined if the instance has no pod with an address, or the agent Secret is missing. */
 export async function agentOf(
   { kube }: Context,
   { name: c, namespace }: Place,

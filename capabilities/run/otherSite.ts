@@ -1,4 +1,4 @@
-/** The cluster whose data this one copies or follows, here or in another Kubernetes, and the way to it. */
+/** Resolves the cluster that this one clones or replicates from, in this or another Kubernetes cluster. */
 import { accessDenial, type AccessDenial, type Approval } from "../../api/kinds/access";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -18,31 +18,32 @@ import type { Context } from "./context";
 import { clusterRef, type Place } from "./otherCluster";
 
 export interface FoundSite {
-  /** As `status.replicaOf.source` has it. */
+  /** The value of `status.replicaOf.source`. */
   readonly name: string;
   readonly clusterId: string;
-  /** Absent: it is in another Kubernetes. */
+  /** Absent if the source is in another Kubernetes cluster. */
   readonly cluster?: MySQLCluster;
-  /** Absent: only its archive is read. */
+  /** Absent if only the source's archive is read. */
   readonly primary?: ArchiveConfig["source"];
-  /** The right to read its log and to copy its data, and nothing else of it. */
+  /** Credentials that allow only reading the source's binary log and cloning its data. */
   readonly access: Readonly<Record<"repl-username" | "repl-password" | "ca.crt", string>>;
-  /** Names of its agents' accounts. */
+  /** The user names of the source's agent accounts. */
   readonly agents: readonly string[];
 }
 
-/** `waitsFor`: the end of a sentence. */
 export type SoughtSite = FoundSite | { readonly waitsFor: string; readonly denial?: AccessDenial };
 
 type Asking = Pick<Context, "kube" | "cluster">;
 
-/** Where the pods that read it find `access`. */
+/** Where `access` is mounted in the pods that read from the source. */
 export const ACCESS_FOLDER = "/etc/porpoise/other";
 
 export const accessSecret = (context: Context, { access }: FoundSite): Secret =>
   secretObject(context, names.link(context.name), access);
 
-/** The one that a spec names, as a place; undefined = it names none here. */
+/**
+ * Defaults to the referring cluster's namespace. Returns undefined if the reference names no local cluster.
+ */
 export function placeNamed(
   { metadata }: Pick<Cluster, "metadata">,
   { cluster: name, namespace = metadata.namespace }: { cluster?: string; namespace?: string } = {},
@@ -62,7 +63,7 @@ export async function findNear(
   const denial = accessDenial(own, action, cluster);
   if (denial) return { waitsFor: denial.waitsFor, denial };
   const [theirs, ours] = [cluster.spec.version ?? own.spec.version, own.spec.version].map(abilitiesOf);
-  // A former writer may follow its successor of a later series, as far as MySQL lets it.
+  // A former primary cluster may replicate from a source of a later series, as far as MySQL allows.
   if (theirs && ours && SERIES.indexOf(theirs) > SERIES.indexOf(ours) && !own.status?.term)
     return { waitsFor: `MySQL ${theirs.name} here, which ${where} runs: set spec.version` };
   return readNearSite(asking, cluster);
@@ -91,7 +92,9 @@ async function readNearSite(asking: Asking, cluster: MySQLCluster): Promise<Soug
   };
 }
 
-/** MySQL's port may show a certificate by which nobody of ours may trust it. */
+/**
+ * Porpoise must not trust an externally issued certificate on the MySQL port, and uses the admin port then.
+ */
 const primaryOf = (
   { metadata: { name, namespace }, spec }: MySQLCluster,
   tls: Secret,
@@ -100,7 +103,7 @@ const primaryOf = (
     ? { host: `${names.instancesService(name)}.${namespace}.svc`, port: ADMIN_PORT, isEveryone: true }
     : { host: `${names.primaryService(name)}.${namespace}.svc`, port: portOf(spec.services?.primary) };
 
-/** As every cluster names them, unless the Secret says otherwise. */
+/** The source's Secret can override these. */
 const AGENTS = ["porpoise", "porpoise_repl"] as const;
 
 export async function findFar(asking: Asking): Promise<SoughtSite> {
@@ -145,7 +148,7 @@ async function readAccess(
   };
 }
 
-/** Of `spec.replicaOf`, which names a cluster. */
+/** `spec.replicaOf` must name a Porpoise cluster. */
 export function findFollowed(asking: Asking): Promise<SoughtSite> {
   const place = placeNamed(asking.cluster, asking.cluster.spec.replicaOf);
   return place ? findNear(asking, place) : findFar(asking);

@@ -1,4 +1,7 @@
-/** How the programs that read a server outside reach it: the Job of the first copy, and the link. */
+/**
+ * The connection settings for an external MySQL server, which the initial copy Job and the replication link
+ * use.
+ */
 import { names } from "../../api/kinds/names";
 import { accountsOf, endpointsOf, type NamedSource } from "../../api/kinds/outside";
 import { seriesOf } from "../../api/mysql/versions";
@@ -13,11 +16,10 @@ const AUTHORITY = { folder: "/etc/porpoise/outside-ca", keys: ["ca.crt"] };
 export interface FoundOutside {
   readonly config: FromOutside;
   readonly volumes: readonly PodVolumes[];
-  /** Of its Secrets. */
+  /** The combined resourceVersions of the Secrets. */
   readonly version: string;
 }
 
-/** `waitsFor`: the end of a sentence. */
 export async function findOutside(
   context: Context,
   source: NamedSource,
@@ -47,7 +49,7 @@ export async function findOutside(
       outside: { endpoints: endpointsOf(source), account: ACCOUNT.folder, verify, ...ca },
       destination: { series: seriesOf(cluster.spec.version), lowerCaseTableNames, owner, databases, users },
     },
-    // Accounts that come along may have their passwords beside.
+    // If accounts are migrated, the whole Secret is mounted, because it may hold their passwords.
     volumes: needed.map(({ name, keys, folder }, at) =>
       readOnly(secretVolume(`outside-${at}`, name, users && at === 0 ? undefined : keys), folder),
     ),

@@ -1,14 +1,11 @@
-/**
- * An object that a feature makes for its cluster under one name, and takes away when it is not wanted any
- * more.
- */
+/** Reads and deletes a named object that a reconciler manages for its cluster. */
 import { LABEL } from "../../api/kinds/labels";
 import { refOf, type KubeObject, type Ref } from "../../kube/objects";
 import type { Context } from "./context";
 
 type OwnObjectRef = Omit<Ref, "namespace">;
 
-/** By a list, which a watch answers also where there is none. */
+/** Uses a list, which the cache can serve even if the object does not exist. */
 export async function readOwn<T extends KubeObject>(
   { kube, name: cluster, namespace }: Pick<Context, "kube" | "name" | "namespace">,
   { apiVersion, kind, name }: OwnObjectRef,
@@ -19,11 +16,11 @@ export async function readOwn<T extends KubeObject>(
   return found && { ...found, apiVersion, kind };
 }
 
-/** What it owns goes with it. */
+/** The object's dependents are deleted too. */
 export async function removeOwn(context: Context, named: OwnObjectRef): Promise<void> {
   const own = await readOwn(context, named);
   if (!own) return;
   await context.kube.delete(refOf(own), own.metadata.uid);
-  // Asked for again a moment later, it must be applied.
+  // If the object is requested again right away, it must still be applied.
   context.applier.forget(own);
 }
