@@ -176,7 +176,7 @@ describe("the controller", () => {
     const { dead, unready } = begin([]);
     await pass(20 * MINUTE);
     expect(dead()).toEqual([]);
-    expect(unready()).toEqual(["no sweep has succeeded yet"]);
+    expect(unready()).toEqual(["no resync has succeeded yet"]);
   });
 
   test("fails its liveness probe if resyncs keep failing although the API server responds", async () => {
@@ -186,14 +186,14 @@ describe("the controller", () => {
     await pass(4 * MINUTE);
     expect(dead()).toEqual([]);
     await pass(2 * MINUTE);
-    expect(dead()).toEqual([expect.stringMatching(/^no sweep succeeded for 3\d\d s, though/)]);
+    expect(dead()).toEqual([expect.stringMatching(/^no resync has succeeded for 3\d\d s, although/)]);
   });
 
   test("fails its liveness probe if resyncs hang", async () => {
     api.trouble = "hangs";
     const { dead } = begin([]);
     await pass(6 * MINUTE);
-    expect(dead()).toEqual(["no sweep ended for 360 s"]);
+    expect(dead()).toEqual(["no resync has finished for 360 s"]);
   });
 
   test("is live but not ready without any permissions", async () => {

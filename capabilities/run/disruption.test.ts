@@ -23,11 +23,11 @@ const ACTS: Readonly<Record<string, (ports: Ports) => Promise<unknown>>> = {
   "the removal of shop-1": ({ kube }) => kube.delete(pod("shop-1")),
   "the removal of shop-2": ({ kube }) => kube.delete(claim("shop-2")),
   "the removal of shop-3": ({ kube }) => kube.delete(set("shop-3")),
-  "the end of pods": ({ kube }) => kube.patch(set("shop-1"), { spec: { replicas: 0 } }),
+  "the shutdown of pods": ({ kube }) => kube.patch(set("shop-1"), { spec: { replicas: 0 } }),
   "the change of spec.stopped": ({ kube }) => kube.patch(cluster, { spec: { stopped: true } }),
-  "the hand-over by shop-0": ({ agents }) =>
+  "the switchover from shop-0": ({ agents }) =>
     agents.transfer(address("shop-0"), credentials, { reason: "test" }),
-  "the new agent of shop-2": ({ agents }) => agents.renew(address("shop-2"), credentials, bundle),
+  "the agent update on shop-2": ({ agents }) => agents.renew(address("shop-2"), credentials, bundle),
 };
 
 interface World {
@@ -63,7 +63,7 @@ test("counts a failed request as a disruption, because it may have taken effect"
   const { turn, ports } = world();
   const gone = { spec: { replicas: 0 } };
   await expect(ports.kube.patch(set("shop-9"), gone)).rejects.toThrow("not found");
-  expect(turn.taken).toBe("the end of pods");
+  expect(turn.taken).toBe("the shutdown of pods");
 });
 
 test("allows another disruption after the API server has rejected the first", async () => {

@@ -19,8 +19,8 @@ export class SecondDisruption extends Error {
     readonly what: string,
     readonly taken: string,
   ) {
-    super(`${what} waits for the next run: ${taken} was begun in this one`);
-    this.name = "SecondDisruption";
+    super(`${what} is deferred to the next reconcile, because this one has already started ${taken}`);
+    this.name = "SecondDisruptionError";
   }
 }
 
@@ -58,7 +58,7 @@ export class DisruptionGuard {
 
 /** Returns a `waitsFor` phrase if this reconcile has already started a disruption. */
 export function afterDisruption({ taken }: Pick<DisruptionGuard, "taken">): string | undefined {
-  return taken && `its turn, after ${taken}`;
+  return taken && `${taken} to complete`;
 }
 
 /** Derives the instance name from an object's name. */
@@ -83,7 +83,8 @@ function guardedKube(kube: Kube, guard: DisruptionGuard): Kube {
       const call = () => kube.patch<T>(ref, change);
       return what === undefined ? call() : guard.during(what, call);
     },
-    release: (ref, uid) => guard.during(`the new ${ref.kind} of ${ref.name}`, () => kube.release(ref, uid)),
+    release: (ref, uid) =>
+      guard.during(`the recreation of ${ref.kind} ${ref.name}`, () => kube.release(ref, uid)),
     delete: async (ref, uid) => {
       const instance = INSTANCE[ref.kind]?.(ref.name);
       const call = () => kube.delete(ref, uid);
@@ -113,7 +114,7 @@ function disruptionBy({ kind, name }: Ref, change: object): string | undefined {
 /** The pods of a stopping cluster shut down together, which counts as one disruption. */
 function byInstance(name: string, { metadata, spec }: Patch): string | undefined {
   if (typeof metadata?.annotations?.[ANNOTATION.fillFrom] === "string") return removalOf(name);
-  return spec?.replicas === 0 ? "the end of pods" : undefined;
+  return spec?.replicas === 0 ? "the shutdown of pods" : undefined;
 }
 
 function byCluster({ metadata, spec }: Patch): string | undefined {
@@ -122,14 +123,14 @@ function byCluster({ metadata, spec }: Patch): string | undefined {
   if (readReplicas !== undefined) return "the change of a pool's size";
   if (stopped !== undefined) return "the change of spec.stopped";
   if (version !== undefined) return "the change of spec.version";
-  if (metadata?.annotations?.[ANNOTATION.fenced] !== undefined) return "a change of who is fenced";
+  if (metadata?.annotations?.[ANNOTATION.fenced] !== undefined) return "the fencing change";
   return config === undefined ? undefined : "the change of spec.config";
 }
 
 function guardedAgents(agents: Agents, guard: DisruptionGuard): Agents {
   return withMethods(agents, {
     transfer: (address, credentials, wanted) =>
-      guard.during(`the hand-over by ${instanceAt(address.host)}`, async () => {
+      guard.during(`the switchover from ${instanceAt(address.host)}`, async () => {
         const answer = await agents.transfer(address, credentials, wanted);
         guard.isHandingOver ||= answer.accepted;
         return answer;
@@ -137,15 +138,15 @@ function guardedAgents(agents: Agents, guard: DisruptionGuard): Agents {
     restore: (address, credentials, wanted) =>
       wanted.step === "discard"
         ? agents.restore(address, credentials, wanted)
-        : guard.during(`the exchange of the data of ${instanceAt(address.host)}`, () =>
+        : guard.during(`the data swap on ${instanceAt(address.host)}`, () =>
             agents.restore(address, credentials, wanted),
           ),
     recover: (address, credentials, token) =>
-      guard.during(`the new cluster of ${instanceAt(address.host)}`, () =>
+      guard.during(`the quorum recovery on ${instanceAt(address.host)}`, () =>
         agents.recover(address, credentials, token),
       ),
     renew: (address, credentials, bundle) =>
-      guard.during(`the new agent of ${instanceAt(address.host)}`, () =>
+      guard.during(`the agent update on ${instanceAt(address.host)}`, () =>
         agents.renew(address, credentials, bundle),
       ),
   });

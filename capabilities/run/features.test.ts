@@ -85,7 +85,7 @@ describe("a deletion by an additional reconciler", () => {
     await kube.delete({ apiVersion: "v1", kind: "Pod", name: "shop-1-0", ...at });
     expect(guard.taken).toBe("the removal of shop-1");
     await expect(kube.delete({ apiVersion: "v1", kind: "Pod", name: "shop-0-0", ...at })).rejects.toThrow(
-      "waits for the next run",
+      "is deferred to the next reconcile",
     );
     for (const ref of scratch) await kube.delete(ref);
   });

@@ -48,7 +48,7 @@ export async function pause(ports: Ports, cluster: Cluster): Promise<RunResult |
     observedGeneration: cluster.metadata.generation,
   };
   await writeStatus(ports, cluster, { status, observed: {} });
-  return leaveRunning(ports, cluster, `${cluster.metadata.name} to be unpaused`);
+  return leaveRunning(ports, cluster, `cluster ${cluster.metadata.name} to be unpaused`);
 }
 
 /**
@@ -68,7 +68,7 @@ export async function refuse(
     observedGeneration: cluster.metadata.generation,
   };
   await writeStatus(ports, cluster, { status, observed: {} });
-  return leaveRunning(ports, cluster, `${cluster.metadata.name} to be mended: its spec is refused`);
+  return leaveRunning(ports, cluster, `the invalid spec of cluster ${cluster.metadata.name} to be corrected`);
 }
 
 async function leaveRunning(

@@ -39,27 +39,27 @@ async function engineOf({ runs, settings = standard, spec = {}, note }: Case) {
 const ours = standard.images.engine;
 
 test.each<[what: string, Case, engine: string, note: string | undefined]>([
-  ["a new cluster has the standard, and keeps it", {}, ours, ours],
+  ["pins the default repository for a new cluster", {}, ours, ours],
   [
-    "one of a former release keeps what it runs",
+    "pins the repository that a cluster from an earlier release uses",
     { runs: "corp:5000/db/mysql:9.7" },
     "corp:5000/db/mysql",
     "corp:5000/db/mysql",
   ],
   [
-    "what was written down holds",
+    "prefers the pinned repository to the running one",
     { runs: "other/mysql:9.7", note: "corp/mysql" },
     "corp/mysql",
     "corp/mysql",
   ],
   [
-    "an image of the spec's own goes with that word",
+    "does not pin the repository of spec.image",
     { runs: "own/mysql:9.7", spec: { image: "own/mysql:9.7" } },
     ours,
     ours,
   ],
   [
-    "what is named for the installation holds",
+    "uses the installation's repository without pinning it",
     { runs: "former/mysql:9.7", settings: named },
     "corp/mysql",
     undefined,

@@ -65,22 +65,22 @@ export function makeMetrics(sources: Sources): Metrics {
     lastSweep: time(registers, {
       name: "porpoise_last_sweep_timestamp_seconds",
       former: "porpoise_last_sweep_seconds",
-      help: "Unix time of the last sweep over all clusters that succeeded",
+      help: "Unix time of the last successful resync of all clusters",
     }),
     clusters: new Gauge({
       name: "porpoise_clusters",
-      help: "Clusters by phase, as of the last sweep",
+      help: "Number of clusters by phase, as of the last resync",
       labelNames: ["phase"],
       registers,
     }),
     certificateEnd: time(registers, {
       name: "porpoise_webhook_certificate_expiration_timestamp_seconds",
       former: "porpoise_webhook_certificate_end_seconds",
-      help: "Unix time at which the stored certificate of the webhooks ends",
+      help: "Unix time at which the stored webhook certificate expires",
     }),
     certificateRenewals: new Counter({
       name: "porpoise_webhook_certificate_renewals_total",
-      help: "Certificates made for the webhooks by this process",
+      help: "Number of webhook certificates issued by this process",
       registers,
     }),
   };
@@ -105,7 +105,7 @@ function time(registers: Registry[], { name, former, help }: Names): Time {
 function backupAges(registers: Registry[], { backups = () => [] }: Sources): void {
   new Gauge({
     name: "porpoise_last_good_backup_timestamp_seconds",
-    help: "Unix time at which a cluster's last good backup ended; 0 = a schedule expects one, and there is none",
+    help: "Unix time at which the cluster's last successful backup completed, or 0 if a schedule expects one and none exists",
     labelNames: ["namespace", "cluster"],
     registers,
     collect() {
@@ -136,19 +136,15 @@ function archived(registers: Registry[], { archives = () => [] }: Sources): void
         }
       },
     });
-  gauge(
-    "porpoise_archive_lag_seconds",
-    "How far a cluster's archive of binary logs is behind",
-    (one) => one.lagSeconds,
-  );
+  gauge("porpoise_archive_lag_seconds", "Lag of the cluster's binary log archive", (one) => one.lagSeconds);
   gauge(
     "porpoise_restorable_from_timestamp_seconds",
-    "Unix time of the earliest moment that a restore can reach",
+    "Unix time of the start of the point-in-time recovery window",
     (one) => one.fromSeconds,
   );
   gauge(
     "porpoise_restorable_to_timestamp_seconds",
-    "Unix time of the latest moment that a restore can reach",
+    "Unix time of the end of the point-in-time recovery window",
     (one) => one.toSeconds,
   );
 }
@@ -157,7 +153,7 @@ function archived(registers: Registry[], { archives = () => [] }: Sources): void
 function troubles(registers: Registry[], { known = () => [] }: Sources): void {
   new Gauge({
     name: "porpoise_cluster_trouble",
-    help: "1 for each condition of a cluster that is bad, with its reason",
+    help: "1 for each unhealthy cluster condition, labelled with its reason",
     labelNames: ["namespace", "cluster", "condition", "reason"],
     registers,
     collect() {
@@ -179,7 +175,7 @@ function troubles(registers: Registry[], { known = () => [] }: Sources): void {
 function watched(registers: Registry[], { depth, oldestMs, watches, namespaces }: Sources): void {
   new Gauge({
     name: "porpoise_namespace_refused",
-    help: "Chosen namespaces that refuse the controller (1): the rights are gone, or the namespace is",
+    help: "1 if the controller is denied access to a watched namespace, because its permissions or the namespace are missing",
     labelNames: ["namespace"],
     registers,
     collect() {
@@ -189,7 +185,7 @@ function watched(registers: Registry[], { depth, oldestMs, watches, namespaces }
   });
   new Gauge({
     name: "porpoise_queue_depth",
-    help: "Clusters that wait to be reconciled",
+    help: "Number of clusters waiting to be reconciled",
     registers,
     collect() {
       this.set(depth());
@@ -197,7 +193,7 @@ function watched(registers: Registry[], { depth, oldestMs, watches, namespaces }
   });
   new Gauge({
     name: "porpoise_queue_oldest_seconds",
-    help: "How long the cluster waits that waits longest",
+    help: "Longest time that a queued cluster has been waiting to be reconciled",
     registers,
     collect() {
       this.set(oldestMs() / 1_000);
@@ -205,7 +201,7 @@ function watched(registers: Registry[], { depth, oldestMs, watches, namespaces }
   });
   new Gauge({
     name: "porpoise_watch_silent_seconds",
-    help: "Since a watch was last heard of: a list, an event, a connection",
+    help: "Time since the watch's last list, event or connection",
     labelNames: ["watch"],
     registers,
     collect() {
@@ -215,7 +211,7 @@ function watched(registers: Registry[], { depth, oldestMs, watches, namespaces }
   });
   new Counter({
     name: "porpoise_watch_missed_total",
-    help: "Changes that only a relist brought: the stream had lost them",
+    help: "Number of changes that the watch missed and a relist detected",
     labelNames: ["watch"],
     registers,
     collect() {
@@ -239,19 +235,19 @@ function ofReconciles(registers: Registry[]) {
   return {
     runs: new Counter({
       name: "porpoise_reconciles_total",
-      help: "Reconciles by result: ok, failed",
+      help: "Number of reconciles by result (ok or failed)",
       labelNames: ["result"],
       registers,
     }),
     runSeconds: new Histogram({
       name: "porpoise_reconcile_seconds",
-      help: "Duration of a whole reconcile",
+      help: "Duration of a complete cluster reconcile",
       buckets: SECONDS,
       registers,
     }),
     retries: new Counter({
       name: "porpoise_queue_retries_total",
-      help: "Reconciles that failed and were put back, to come again after a backoff",
+      help: "Number of failed reconciles that were requeued with a backoff",
       registers,
     }),
   };
@@ -267,14 +263,14 @@ function ofReconcilers(registers: Registry[]): Meter {
   });
   const errors = new Counter({
     name: "porpoise_concern_errors_total",
-    help: "Failures of one reconciler; the others of the same reconcile go on",
+    help: "Number of failures per reconciler. The other reconcilers still run after a failure",
     labelNames: ["concern"],
     registers,
   });
   const unreachable = new Map<string, number>();
   new Gauge({
     name: "porpoise_agents_unreachable",
-    help: "Agents that did not answer the controller though their pod runs, as of each cluster's last reconcile",
+    help: "Number of agents in running pods that did not respond during their cluster's last reconcile",
     registers,
     collect() {
       this.set([...unreachable.values()].reduce((sum, count) => sum + count, 0));
@@ -295,7 +291,7 @@ function ofReconcilers(registers: Registry[]): Meter {
 function ofApi(registers: Registry[]): (call: ApiCall) => void {
   const requests = new Counter({
     name: "porpoise_api_requests_total",
-    help: "The controller's requests to the API server by answer; code 0 = none came. Its watches are not among them",
+    help: "Number of the controller's API server requests by status code (0 if there was no response), excluding watches",
     labelNames: ["verb", "kind", "code"],
     registers,
   });

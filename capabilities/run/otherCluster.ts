@@ -41,10 +41,11 @@ export function ownLeader(context: Context, name: string): SiteLeader | undefine
  */
 export const farLeader = (own: SiteLeader, { whileAsking = false } = {}): SiteLeader => ({
   async order(request) {
-    if (request.do !== "await") throw new Error("a cluster in another Kubernetes is only read");
+    if (request.do !== "await")
+      throw new Error("cannot send commands to a MySQLCluster in another Kubernetes cluster");
     const answer = await own.order({ ...request, do: "far" });
     if (whileAsking && answer.status.phase === "follows" && answer.asks !== true)
-      throw new Error("it does not ask for them any more");
+      throw new Error("the remote cluster no longer requests promotion");
     return answer;
   },
 });

@@ -65,7 +65,7 @@ export async function findNear(
   const [theirs, ours] = [cluster.spec.version ?? own.spec.version, own.spec.version].map(abilitiesOf);
   // A former primary cluster may replicate from a source of a later series, as far as MySQL allows.
   if (theirs && ours && SERIES.indexOf(theirs) > SERIES.indexOf(ours) && !own.status?.term)
-    return { waitsFor: `MySQL ${theirs.name} here, which ${where} runs: set spec.version` };
+    return { waitsFor: `spec.version to be set to ${theirs.name}, which source cluster ${where} runs` };
   return readNearSite(asking, cluster);
 }
 
@@ -79,7 +79,7 @@ async function readNearSite(asking: Asking, cluster: MySQLCluster): Promise<Soug
     ),
   );
   if (clusterId === undefined || !system || !agent || !tls)
-    return { waitsFor: `${where}, which is being made` };
+    return { waitsFor: `cluster ${where}, which is still being created` };
   const replication = {
     username: valueOf(system, "repl-username"),
     password: valueOf(system, "repl-password"),
