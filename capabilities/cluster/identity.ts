@@ -11,11 +11,11 @@ import { ANNOTATION, FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
 import { openMembers } from "./members/leadership";
-import { hasServed } from "./served";
 import { guardSiteRole } from "./siteRole";
 import { parseIds, volumesOf } from "./retainedSecrets";
 import { type KubeObject, refOf, type Secret } from "../../kube/objects";
 import type { Kube } from "../../kube/port";
+import { isInPods } from "../../api/kinds/podData";
 
 export interface Identity {
   readonly clusterId: string;
@@ -147,4 +147,20 @@ async function look(
     kube.list<KubeObject>(claims),
   ]);
   return { systemSecret, volumes: volumesOf(name, found) };
+}
+
+/**
+ * Detects that an emptyDir cluster had a primary while the controller was down, from the EndpointSlice that a
+ * primary writes before clients can reach it. No volume records that, and a second bootstrap would replace a
+ * cluster that has data with an empty one.
+ */
+async function hasServed(
+  kube: Pick<Kube, "get">,
+  { metadata: { name, namespace }, spec }: Pick<MySQLCluster, "metadata" | "spec">,
+  clusterId: string,
+): Promise<boolean> {
+  if (!isInPods(spec)) return false;
+  const ref = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", namespace };
+  const slice = await kube.get<KubeObject>({ ...ref, name: names.primarySlice(name) });
+  return slice?.metadata.annotations?.[ANNOTATION.clusterId] === clusterId;
 }

@@ -16,7 +16,6 @@ import { onlineConfig } from "../../api/plan/state";
 import { groupCluster, isStopped, type Cluster } from "./cluster";
 import type { ObservedInstance } from "./instance";
 import { memoryFor } from "./sizing";
-import { zonesIn } from "./zones";
 
 /**
  * Returns the creation time in Unix ms. It distinguishes a recreated object, whose generation restarts at 1.
@@ -174,4 +173,21 @@ export function onlineConfigOf(cluster: Cluster, instance: ObservedInstance): In
   const isKeeping = cluster.status?.backup?.keepingLogs?.includes(name) === true;
   const purges = { [AUTO_PURGE]: isKeeping ? "OFF" : (online[AUTO_PURGE] ?? "ON") };
   return { ...online, ...purges, ...closingOptions(cluster, instance) };
+}
+
+/**
+ * Maps members to zones for `spec.failover.zones`. A member without a pod keeps its last known zone, so that
+ * writes wait for its return instead of continuing because its zone was forgotten.
+ */
+function zonesIn(
+  { spec, status }: Cluster,
+  instances: readonly Pick<ObservedInstance, "name" | "pod">[],
+): Pick<Intent, "zones"> {
+  const { zones: rule } = spec.failover;
+  if (rule === undefined) return {};
+  const known = instances.flatMap(({ name, pod }) => {
+    const zone = pod?.zone ?? status?.members?.find((one) => one.name === name)?.zone;
+    return zone === undefined ? [] : [[name, zone] as const];
+  });
+  return { zones: { rule, of: Object.fromEntries(known) } };
 }

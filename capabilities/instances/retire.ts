@@ -3,13 +3,12 @@
  * configuration, or deleting its pod would leave an unresponsive voter. The StatefulSet is then deleted, and
  * `spec.storage.scaleIn` decides whether the volume is retained.
  */
-import { LABEL } from "../../api/kinds/labels";
+import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
 import { planOf, type StepOf } from "../../api/plan/plan";
 import type { Cluster } from "../cluster/cluster";
 import type { Context } from "../run/context";
 import { epochOf, isBehind } from "../cluster/intent";
-import { forgetFences } from "./forgetFences";
 import { refOf, type KubeObject, type Ref } from "../../kube/objects";
 import type { Members } from "../cluster/members/members";
 import { memberOf, named } from "../cluster/planned";
@@ -18,6 +17,8 @@ import { afterDisruption } from "../run/disruption";
 import { deleteExtraClaims } from "./extraVolumes";
 import type { ObservedInstance } from "../cluster/instance";
 import type { Observed, Retirement } from "../run/observed";
+import { describeMembershipWait } from "../cluster/members/votes";
+import { fencesOf, formatFences } from "../../api/kinds/fences";
 
 export async function reconcileRetirement(context: Context): Promise<Partial<Observed>> {
   await forgetFences(context);
@@ -126,4 +127,18 @@ async function remove(
   }
   await kube.delete(refOf(set));
   return isOurs ? fate : "retain";
+}
+
+/**
+ * Removes the fences of deleted instances, so that a later instance with the same name is not fenced. A
+ * concurrent write to the cluster causes a conflict, and the next reconcile retries.
+ */
+async function forgetFences({ kube, cluster, observed }: Context): Promise<void> {
+  const { instances } = observed;
+  const fences = Object.entries(fencesOf(cluster));
+  const left = fences.filter(([name]) => instances?.some((one) => one.name === name) !== false);
+  if (left.length === fences.length) return;
+  const { resourceVersion } = cluster.metadata;
+  const annotations = { [ANNOTATION.fenced]: formatFences(Object.fromEntries(left)) };
+  await kube.patch(refOf(cluster), { metadata: { resourceVersion, annotations } });
 }

@@ -11,11 +11,11 @@ import { isStarting, starting } from "../run/status/stopped";
 import { causeOf } from "./cause";
 import { keyringFindings } from "./keyring";
 import { emptied, isEmptied, lacksVolumes } from "./emptied";
-import { lossyCommits } from "./lossy";
 import { lostAdvice } from "./lost";
 import { sharedPlace } from "./shared";
 import { startupFindings } from "./startup";
 import { inOneZone, waitingForZone } from "./zones";
+import { formatCount } from "../../lib/formatCount";
 
 export function conditions(facts: Facts): readonly Finding[] {
   return [
@@ -218,4 +218,14 @@ function unreachable({ initialised, members }: Facts): readonly Finding[] {
   if (!initialised || members.answers.length > 0) return [];
   if (!members.all.some(({ pod }) => pod?.phase === "Running")) return [];
   return [stuck("AgentUnreachable", `No agent is responding to the controller. ${progress(members.all)}.`)];
+}
+
+/** Returns a finding if a failover could lose acknowledged commits. */
+function lossyCommits({ cluster, members: { leader } }: Facts): Finding | undefined {
+  if (leader?.lossy !== true) return undefined;
+  const text =
+    cluster.spec.topology === "async"
+      ? `Replication is asynchronous, so the most recent commits can be lost if ${leader.name} fails. Set spec.topology: raft to prevent this.`
+      : `Commits remain asynchronous until enough replicas have caught up with ${leader.name}.`;
+  return bad("FaultTolerant", "LossyAsync", text);
 }

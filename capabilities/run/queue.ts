@@ -13,6 +13,7 @@
  */
 
 import { Lane, namespaceOf } from "./lane";
+import { computeBackoffMs } from "../../lib/backoff";
 
 /** Without `requeueAfterMs`, the key does not run until it is added again. */
 export interface RunResult {

@@ -36,6 +36,7 @@ import { comeAgainMs, statusOf } from "./status/status";
 import { writeStatus } from "./writeStatus";
 import type { Kube } from "../../kube/port";
 import { errorText } from "../../api/kinds/errorText";
+import { formatCount } from "../../lib/formatCount";
 
 /** Throws the reconcilers' errors only after writing the status, so that the work queue retries. */
 export async function reconcile(common: Ports, key: string): Promise<RunResult | undefined> {

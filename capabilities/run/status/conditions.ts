@@ -16,6 +16,7 @@ import { hasNoAccounts, progress } from "./progress";
 import { isRolling, scaling } from "./scaling";
 import { isStarting, starting, stopping } from "./stopped";
 import { longWaits } from "./waits";
+import { formatCount } from "../../../lib/formatCount";
 
 /** Unchanged conditions keep their lastTransitionTime. */
 export function conditionsOf(reconcilers: readonly Reconciler[], facts: Facts): Condition[] {

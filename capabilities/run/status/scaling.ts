@@ -2,6 +2,7 @@
 import type { Members } from "../../cluster/members/members";
 import type { ObservedInstance } from "../../cluster/instance";
 import type { Observed } from "../observed";
+import { describeMembershipWait } from "../../cluster/members/votes";
 
 /** Available both during a reconcile and while building the status. */
 interface Seen {
