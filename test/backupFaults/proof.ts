@@ -1,13 +1,14 @@
 /** Chooses restore targets and verifies the restored data. */
 import { rmSync } from "node:fs";
+import { join } from "node:path";
 import type { JobResult, RestoreTarget } from "../../api/wire/backups";
 import { formatGtidSet, hasGtid, parseGtidSet } from "../../api/mysql/gtid";
+import { FOREIGN_DATA, Mysqld, PASSING, type Program } from "../../backup/copy/mysqld";
 import { pick } from "../faults/plan";
 import type { Random } from "../../testkit/random";
 import { waitFor } from "../../testkit/waits";
 import type { Lab, Made } from "./lab";
 import type { Goal } from "./plan";
-import { readRestored } from "./restored";
 import { judgeAfter, judgeRows, judgeUntil, type RestoredRows, type Written } from "./verdict";
 
 /** A restore to perform, and the facts needed to verify it. */
@@ -62,7 +63,7 @@ export async function judgeRestored(
   result: Extract<JobResult, { path: string }>,
 ): Promise<string[]> {
   const { written } = lab.writers;
-  const restored = await readRestored(lab.mysqld, lab.volume);
+  const restored = await readRestoredRows(lab.mysqld, lab.volume);
   rmSync(lab.volume, { recursive: true, force: true });
   const held = formatGtidSet(restored.gtids);
   const wrong = [
@@ -101,4 +102,21 @@ function judgeGoal(
     ...judgeUntil(written, sentAt, gtids),
     ...judgeAfter(written, ackedAt + 1, gtids),
   ];
+}
+
+/** Reads the restored volume with a temporary mysqld. */
+async function readRestoredRows(program: Program, volume: string): Promise<RestoredRows> {
+  const server = await Mysqld.start(program, join(volume, "mysql"), { ...FOREIGN_DATA, ...PASSING });
+  try {
+    const rows = await server.query("SELECT writer, seq FROM app.entries");
+    const totals = await server.query("SELECT writer, n FROM app.totals");
+    const [executed] = await server.query("SELECT @@GLOBAL.gtid_executed gtids");
+    return {
+      gtids: parseGtidSet(String(executed?.["gtids"])),
+      rows: new Set(rows.map(({ writer, seq }) => `${String(writer)}/${String(seq)}`)),
+      totals: new Map(totals.map(({ writer, n }) => [Number(writer), Number(n)])),
+    };
+  } finally {
+    await server.kill();
+  }
 }

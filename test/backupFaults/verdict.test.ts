@@ -39,8 +39,8 @@ test("requires the commits acknowledged before the target time, and rejects thos
 });
 
 test.each([
-  ["bucket shop: it is full; make room in it", true],
-  ["the Job was ended by SIGTERM", true],
+  ["bucket shop: it is full; free up space or increase its capacity", true],
+  ["the Job was terminated by SIGTERM", true],
   ["ECONNRESET: read", false],
   ["it failed", false],
   ["", false],

@@ -74,10 +74,10 @@ export function judgeAfter(written: readonly Written[], moment: number, held: Gt
 }
 
 const REMEDY =
-  /\b(make|give|use|name|correct|check|create|allow|set|look|try|take|restore|see|free|add|write|run|delete|leave|wait|next|again|goes on|by itself)\b/i;
+  /\b(make|give|use|name|correct|check|create|allow|set|look|try|take|restore|see|free|add|write|run|delete|leave|wait|next|again|retry|retries|automatically|grant|increase|choose|fix|remove|synchronise|generate|convert|specify)\b/i;
 /** A terminated pod or a lost server needs no remedy other than the next attempt. */
 const PASSING =
-  /ended by SIG|it went away|has become the primary|closed the connection|no primary|been silent|cannot be read/;
+  /terminated by SIG|donor became unavailable|has become the primary|closed the connection|no primary|is not the primary|sent no binary log events|cannot read from/;
 /** Matches stack traces and low-level errors that have no explanation. */
 const RAW = /\bat .*:\d+:\d+\b|\[object|\bundefined\b|^E[A-Z]+\b|^\w*Error\b/;
 const LONGEST = 700;

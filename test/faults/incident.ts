@@ -245,21 +245,26 @@ async function awaitMoment(cluster: Cluster, moment: Moment, leader: Member): Pr
   );
 }
 
+/** The patterns include the wording of releases up to 0.3.0, whose agents SOURCE= can select. */
+const PHASES = {
+  election:
+    /requesting votes to become primary|checking whether it could be elected|group without a primary|stands for election|hears no leader; asks/,
+  drain:
+    /; applying its relay log|elected by the group|switching over to another member|applies what it had received|hands over to another member/,
+  joining: /^(joining|joins) the group/,
+  candidate: /^elected in term|requesting votes to become primary|stands for election/,
+};
+
 function isMoment(status: MemberStatus, moment: Moment, term: number): boolean {
   switch (moment) {
     case "at once":
       return true;
     case "election":
-      return (
-        status.term > term ||
-        /stands for election|hears no leader; asks|group without a primary/.test(status.phase)
-      );
+      return status.term > term || PHASES.election.test(status.phase);
     case "drain":
-      return /applies what it had received|elected by the group|hands over to another member/.test(
-        status.phase,
-      );
+      return PHASES.drain.test(status.phase);
     case "rewind":
-      return status.mysqld === "rewinding" || /^joins the group/.test(status.phase);
+      return status.mysqld === "rewinding" || PHASES.joining.test(status.phase);
     case "clone":
       return status.mysqld === "cloning";
   }
@@ -268,7 +273,7 @@ function isMoment(status: MemberStatus, moment: Moment, term: number): boolean {
 /** Returns the member that is a candidate or has just won an election. */
 async function candidate(cluster: Cluster): Promise<Member | undefined> {
   const found = (await cluster.statuses()).find(
-    (status) => status !== undefined && /^elected in term|stands for election/.test(status.phase),
+    (status) => status !== undefined && PHASES.candidate.test(status.phase),
   );
   return found && cluster.member(found.name);
 }

@@ -9,10 +9,10 @@ function find(
   named: readonly number[] = [],
 ): { found: number[]; trials: number } {
   const does = (some: readonly number[]) => culprits.every((one) => some.includes(one));
-  let search = begin(ALL, "it ends", (one) => named.includes(one));
+  let search = begin(ALL, "mysqld exited", (one) => named.includes(one));
   let trials = 0;
   for (let some = candidate(search); some !== undefined; some = candidate(search)) {
-    search = after(search, does(some) ? "it ends" : undefined);
+    search = after(search, does(some) ? "mysqld exited" : undefined);
     trials += 1;
   }
   return { found: [...search.harmful], trials };

@@ -92,7 +92,7 @@ function asTold(settings: readonly Setting[]): Config {
 }
 
 /** Matches errors after which restarting mysqld would fail in the same way. */
-export const ENDS = /mysqld (ended while starting|could not make)/;
+export const ENDS = /mysqld (exited during startup|failed to initialise)/;
 
 /** Waits for a healthy cluster, but fails as soon as mysqld reports why it cannot start. */
 async function settled(cluster: Cluster, above = 0): Promise<Instance> {
