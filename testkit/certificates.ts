@@ -1,4 +1,4 @@
-/** Certificates for tests, made as the controller makes them; valid for a day. */
+/** Test certificates, issued by the controller's code and valid for one day. */
 import { mkdir, writeFile } from "node:fs/promises";
 import * as path from "node:path";
 import { issue, makeAuthority, type KeyPair } from "../capabilities/cluster/certificates";
@@ -7,11 +7,10 @@ const DAY_MS = 86_400_000;
 const period = () => ({ notBefore: new Date(Date.now() - DAY_MS), notAfter: new Date(Date.now() + DAY_MS) });
 
 export interface TestAuthority extends KeyPair {
-  /** A leaf for server and client with these DNS names and addresses. */
+  /** Issues a server and client certificate for the given DNS names and IP addresses. */
   issue(names: readonly string[], addresses?: readonly string[]): Promise<KeyPair>;
 }
 
-/** A new CA. */
 export async function testAuthority(name = "test CA"): Promise<TestAuthority> {
   const { notBefore, notAfter } = period();
   const authority = await makeAuthority(name, notBefore, notAfter);
@@ -28,7 +27,7 @@ export async function testAuthority(name = "test CA"): Promise<TestAuthority> {
   };
 }
 
-/** Writes tls.crt, tls.key and ca.crt as a Secret's mount has them. */
+/** Writes tls.crt, tls.key and ca.crt, like a mounted TLS Secret. */
 export async function writeCertificates(directory: string, pair: KeyPair, ca: string): Promise<void> {
   await mkdir(directory, { recursive: true });
   await writeFile(path.join(directory, "tls.crt"), pair.certificate);

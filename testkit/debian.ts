@@ -1,6 +1,6 @@
 /**
- * Programs for tests, as Debian packages them: unpacked into the cache and run from there, each with the
- * libraries of its own packages. The machine gets no service.
+ * Debian packages for tests. They are unpacked into the cache, and their programs run from there with the
+ * packaged libraries, so no service is installed on the host.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -13,13 +13,13 @@ import { exclusively } from "../sandbox/lock";
 export const LIBRARIES = "usr/lib/x86_64-linux-gnu";
 const LOADER = "ld-linux-x86-64.so.2";
 
-/** What to execute, and its first arguments. */
+/** An executable and its leading arguments. */
 export type Command = readonly [command: string, ...leading: string[]];
 
 export class Unpacked {
   private readonly root: string;
 
-  /** `name`: of the folder in the cache. `further`: where the programs look for libraries, too. */
+  /** `name` is the directory in the cache. `further` lists additional library directories. */
   constructor(
     name: string,
     private readonly packages: readonly string[],
@@ -28,7 +28,7 @@ export class Unpacked {
     this.root = join(cacheDir(), name);
   }
 
-  /** Unpacks them where that is not done; a minute, and the network. */
+  /** Downloads and unpacks the packages unless they are cached. This takes about a minute. */
   async install(): Promise<void> {
     const isThere = (): boolean => existsSync(join(this.root, "usr/share/porpoise/packages.txt"));
     if (isThere()) return;
@@ -40,18 +40,18 @@ export class Unpacked {
     });
   }
 
-  /** A file of the packages, or of one that they need. */
+  /** Returns the absolute path of a file in the packages or their dependencies. */
   file(path: string): string {
     return join(this.root, path);
   }
 
-  /** A program of theirs. */
+  /** Returns the command that runs a packaged program with the packaged libraries. */
   program(path: string): Command {
     const libraries = [LIBRARIES, ...this.further].map((folder) => this.file(folder)).join(":");
     return [this.file(`${LIBRARIES}/${LOADER}`), "--library-path", libraries, this.file(path)];
   }
 
-  /** Of the loader, and what a program loads when it starts, by the loader's own word: files of theirs. */
+  /** Lists the dynamic loader and the shared libraries of a program, relative to the unpacked root. */
   librariesOf(path: string): readonly string[] {
     const [loader, ...words] = this.program(path);
     const [program = ""] = words.slice(-1);

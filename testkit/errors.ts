@@ -1,7 +1,6 @@
-/** What an error says, for people. */
+/** Formats thrown values for test output. */
 
-/** Its message, or the value that was thrown. */
+/** Returns an error's message, or any other thrown value as a string. */
 export const errorText = (cause: unknown): string => (cause instanceof Error ? cause.message : String(cause));
 
-/** The first line of it. */
 export const errorLine = (cause: unknown): string => errorText(cause).split("\n")[0] ?? "";

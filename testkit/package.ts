@@ -1,16 +1,16 @@
-/** The package as somebody has it who has no checkout. */
+/** Packs and installs the npm package, as a user without a checkout would have it. */
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CHECKOUT } from "../scripts/lib/directories";
 import { run } from "../sandbox/run";
 
-/** Of an idle machine a minute; for a git address npm installs all packages of a checkout first. */
+/** A build takes a minute on an idle machine. For a Git URL, npm first installs all dependencies. */
 const BUILD_MS = 1_800_000;
-/** What this machine has is not asked for again. */
+/** Avoids registry requests for packages that are already cached. */
 const QUIET = ["--prefer-offline", "--no-audit", "--no-fund"];
 
-/** Packs this checkout. @returns the file */
+/** Runs `npm pack` on this checkout and returns the path of the tarball. */
 export async function packCheckout(): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "porpoise-package-"));
   const printed = await run("npm", ["pack", "--json", "--pack-destination", folder], {
@@ -23,7 +23,7 @@ export async function packCheckout(): Promise<string> {
 
 export interface InstalledPackage {
   readonly folder: string;
-  /** Types a command there, as `npx porpoise version`. @returns what it printed */
+  /** Runs a shell command, such as `npx porpoise version`, in the folder and returns its output. */
   readonly type: (
     line: string,
     env?: Readonly<Record<string, string>>,
@@ -31,11 +31,11 @@ export interface InstalledPackage {
   ) => Promise<string>;
 }
 
-/** `npm i SPEC` in an empty folder. */
+/** Runs `npm install <spec>` in an empty folder. */
 export async function installPackage(spec: string): Promise<InstalledPackage> {
   const folder = mkdtempSync(join(tmpdir(), "porpoise-user-"));
   mkdirSync(folder, { recursive: true });
-  // Without it npm takes a folder above for the one that is meant.
+  // Without a package.json, npm might install into a parent folder.
   writeFileSync(join(folder, "package.json"), "{}");
   await run("npm", ["install", ...QUIET, spec], { cwd: folder, timeoutMs: BUILD_MS });
   const type: InstalledPackage["type"] = (line, env = {}, timeoutMs = 120_000) =>

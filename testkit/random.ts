@@ -1,9 +1,9 @@
-/** Choices that a seed repeats. */
+/** Reproducible random numbers. */
 
-/** The next number in [0, 1). */
+/** Returns the next number in [0, 1). */
 export type Random = () => number;
 
-/** A generator from a seed (mulberry32): the same seed gives the same numbers. */
+/** Creates a mulberry32 generator. The same seed always produces the same sequence. */
 export function random(seed: number): Random {
   let state = seed >>> 0;
   return () => {

@@ -1,6 +1,6 @@
 /**
- * Stand-ins for official images, which the sandbox cannot pull: Debian's programs where those images have
- * them.
+ * Builds stand-ins for official images, which the sandbox cannot pull. A stand-in contains Debian's programs
+ * at the paths that the official image uses.
  */
 import { execFileSync } from "node:child_process";
 import { copyFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -11,21 +11,21 @@ import { loadTar } from "../sandbox/images";
 import { LIBRARIES, type Unpacked } from "./debian";
 
 export interface StandIn {
-  /** Of the image. */
+  /** The image name. */
   readonly name: string;
   readonly packages: Unpacked;
   /** The official image's user. */
   readonly user: { readonly name: string; readonly id: number };
   /**
-   * Where its programs are in the package, and in the image, which has those with their libraries and nothing
-   * else. "everything" = all that the packages have, and busybox for a shell.
+   * The path of each program in the package and in the image. The image contains only these programs and
+   * their libraries. "everything" copies the entire packages and uses busybox as the shell.
    */
   readonly programs: readonly (readonly [from: string, to: string])[] | "everything";
-  /** A program of this machine that is in no package: /usr/bin/<name>. */
+  /** An unpackaged program on the host, to be installed as /usr/bin/<name>. */
   readonly own?: { readonly name: string; readonly path: string };
 }
 
-/** Brings it to every node of the sandbox. */
+/** Builds the image and loads it onto every sandbox node. */
 export async function loadStandIn(standIn: StandIn): Promise<void> {
   const { name, packages, programs, user, own } = standIn;
   await packages.install();
@@ -71,7 +71,9 @@ function copyAll(packages: Unpacked, root: string): void {
   for (const tool of ["sh", "rm", "mkdir"]) symlinkSync("busybox", join(root, "usr/bin", tool));
 }
 
-/** With the libraries that it loads here, whatever the image has. */
+/**
+ * Copies a host program together with its host libraries, so that it does not depend on those in the image.
+ */
 function copyOwn({ name, path: program }: NonNullable<StandIn["own"]>, root: string): void {
   const folder = `/opt/${name}`;
   mkdirSync(join(root, folder), { recursive: true });

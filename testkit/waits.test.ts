@@ -1,8 +1,7 @@
-/** The wait that all tests with real processes stand on. */
 import { expect, test } from "vitest";
 import { waitUntil } from "./waits";
 
-test("a question that fails is asked again", async () => {
+test("waitUntil retries a condition that rejects", async () => {
   let asked = 0;
   const holds = (): Promise<boolean> => {
     asked += 1;
@@ -12,7 +11,7 @@ test("a question that fails is asked again", async () => {
   expect(asked).toBe(3);
 });
 
-test("at the limit the error names what did not come, with the last rejection and not an earlier one", async () => {
+test("waitUntil's timeout names the condition, and includes an error only if the last attempt failed", async () => {
   const refused = (): never => {
     throw new Error("refused");
   };

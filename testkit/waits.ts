@@ -1,20 +1,21 @@
-/** Waits with a deadline: each says what it waits for, and what it saw last when the time was up. */
+/** Polling with deadlines. A timeout error names what was awaited and the last observed state. */
 import { errorLine } from "./errors";
 
 export const sleep = (ms: number): Promise<void> => new Promise((wake) => setTimeout(wake, ms));
 
 export interface WaitOptions {
   readonly deadlineMs: number;
-  /** Default 100. */
+  /** The polling interval. Defaults to 100. */
   readonly everyMs?: number;
 }
 
-/** The deadline passed; the message is for the user of the command. */
+/** A wait timed out. The message is suitable for printing to the user. */
 export class Overdue extends Error {}
 
 /**
- * Asks until the answer is ready. `probe` returns `{ value }` when it is, else a sentence that says what is
- * missing; an error of the probe is such a sentence too. @throws Overdue with the last one.
+ * Polls until `probe` returns `{ value }`. Until then, the probe returns or throws a description of what is
+ * missing.
+ * @throws WaitTimeoutError with the last description.
  */
 export async function waitFor<T>(
   what: string,
@@ -37,9 +38,9 @@ export async function waitFor<T>(
 }
 
 /**
- * Polls until a condition holds. A rejection means "not yet": the server may be starting. The limit only
- * tells broken from slow: a busy machine is four times slower.
- * @throws Error naming what did not come, and what the last question failed with if it did.
+ * Polls until a condition is true. Errors count as false, because the server may still be starting. The
+ * timeout is generous, because a busy machine is four times slower.
+ * @throws Error that names the condition, and the error of the last attempt if there was one.
  */
 export async function waitUntil(
   what: string,
@@ -62,7 +63,7 @@ export async function waitUntil(
   }
 }
 
-/** The work's answer, or an error after `ms`; the work itself goes on. */
+/** Returns the result of `work`, or rejects after `ms`. The work is not cancelled. */
 export async function limit<T>(ms: number, work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, fail) => {

@@ -1,4 +1,4 @@
-/** Long-lived processes of a test. Each ends with the process that started it. */
+/** Background processes for tests. They are killed when their parent exits. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { request } from "node:https";
@@ -9,17 +9,17 @@ import { sleep } from "../waits";
 export interface Child {
   readonly name: string;
   readonly pid: number;
-  /** Path of its output. */
+  /** The path of the log file. */
   readonly log: string;
-  /** Undefined while it runs. */
+  /** Returns the exit code, signal or spawn error, or undefined while the process is running. */
   readonly ended: () => string | undefined;
-  /** Ends it, by SIGKILL when it is still there after 5 s; returns when it is gone. */
+  /** Sends the signal, followed by SIGKILL after 5 s, and waits for the process to exit. */
   readonly stop: (signal?: NodeJS.Signals) => Promise<void>;
 }
 
 export interface ChildOptions {
   readonly name: string;
-  /** Its log lies there. */
+  /** The working directory, which also receives the log file. */
   readonly directory: string;
   readonly command: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
@@ -30,7 +30,7 @@ const running = new Set<ChildProcess>();
 
 process.on("exit", () => running.forEach((child) => child.kill("SIGKILL")));
 
-/** Starts one. The kernel ends it, too, when this process is killed. */
+/** Starts a process that the kernel kills when this process dies, even by SIGKILL. */
 export function startChild({ name, directory, command, env }: ChildOptions): Child {
   const log = join(directory, `${name}.log`);
   const file = openSync(log, "a");
@@ -65,7 +65,9 @@ export function startChild({ name, directory, command, env }: ChildOptions): Chi
   };
 }
 
-/** Polls until `holds`. @throws when the child ended, or at the limit; with the end of its log. */
+/**
+ * Polls until `isReady` is true. Throws with the end of the log if the process exits or the wait times out.
+ */
 export async function upWhen(child: Child, limitMs: number, holds: () => Promise<boolean>): Promise<void> {
   const endMs = Date.now() + limitMs;
   for (;;) {
@@ -79,7 +81,7 @@ export async function upWhen(child: Child, limitMs: number, holds: () => Promise
   }
 }
 
-/** Free ports of 127.0.0.1, each different from the others. */
+/** Returns distinct free ports on 127.0.0.1. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(Array.from({ length: count }, listening));
   const ports = servers.map((server) => (server.address() as AddressInfo).port);
@@ -95,7 +97,7 @@ function listening(): Promise<ReturnType<typeof createServer>> {
   });
 }
 
-/** Whether a path of an HTTPS server on 127.0.0.1 is answered with 200. `ca`: PEM. */
+/** Returns whether an HTTPS server on 127.0.0.1 responds with 200. `ca` is in PEM format. */
 export function answers({ port, path, ca }: { port: number; path: string; ca: string }): Promise<boolean> {
   return new Promise((resolve) => {
     const asked = request({ host: "127.0.0.1", port, path, ca, agent: false }, (answer) => {

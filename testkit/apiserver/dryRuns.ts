@@ -1,11 +1,11 @@
-/** Creates MySQLClusters as dry runs without a pause: each passes CRD and webhooks, and none is stored. */
+/** Probes admission continuously with dry-run MySQLClusters, which are validated but never stored. */
 import { readFileSync } from "node:fs";
 import https from "node:https";
 import { load } from "js-yaml";
 import { sleep } from "../waits";
 
 export interface DryRuns {
-  /** Ends them. @returns how many were answered right, and the other answers */
+  /** Stops the probe. Returns the number of expected responses and a list of the unexpected ones. */
   stop(): Promise<{ readonly answered: number; readonly refused: readonly string[] }>;
 }
 
@@ -16,7 +16,7 @@ interface Config {
   readonly users: readonly { readonly user: Readonly<Record<string, string>> }[];
 }
 
-/** A file's contents, or the data itself. */
+/** Reads a kubeconfig certificate or key, which is either inline or in a file. */
 function part(from: Readonly<Record<string, string>>, name: string): Buffer | undefined {
   const data = from[`${name}-data`];
   if (data !== undefined) return Buffer.from(data, "base64");
@@ -24,7 +24,7 @@ function part(from: Readonly<Record<string, string>>, name: string): Buffer | un
   return file === undefined ? undefined : readFileSync(file);
 }
 
-/** One that must pass and one that must be denied, in turn, every `everyMs`. */
+/** Sends a request every `everyMs`, alternating between a valid and an invalid cluster. */
 export function dryRuns(kubeconfig: string, everyMs = 50): DryRuns {
   const config = load(readFileSync(kubeconfig, "utf8")) as Config;
   const { cluster } = config.clusters[0] ?? { cluster: { server: "" } };

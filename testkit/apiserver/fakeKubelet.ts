@@ -1,8 +1,8 @@
 /**
- * Fake nodes in one process: every pod is Ready at once, at an address of its own in 127.0.0.0/8, where a
- * fake agent answers by the real protocol (mutual TLS, the certificate of its cluster's Secret). There is no
- * container and no mysqld. installation.ts starts it with two arguments: the kubeconfig and the first
- * address.
+ * Simulates nodes in one process, without containers or mysqld. Every pod becomes Ready immediately and gets
+ * its own address in 127.0.0.0/8. A fake agent serves the real protocol there, using mutual TLS with the
+ * certificate from its cluster's Secret. installation.ts passes two arguments: the kubeconfig and the first
+ * pod address.
  */
 import { createServer as createHttps } from "node:https";
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -58,7 +58,7 @@ const server = createHttps(
     answer(request, response).catch((error: unknown) => response.writeHead(500).end(String(error)));
   },
 );
-// As those of the real agent.
+// These timeouts match the real agent's.
 server.keepAliveTimeout = 90_000;
 server.headersTimeout = 95_000;
 
@@ -104,7 +104,7 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
   response.writeHead(404).end("{}");
 }
 
-/** What each leader was told of declared accounts: all of it is so at once. */
+/** The accounts sent to each primary. They are reported as applied immediately. */
 const accounts = new Map<string, WantedAccounts>();
 
 function reportOf(wanted: WantedAccounts | undefined): AccountsReport {
@@ -115,16 +115,16 @@ function reportOf(wanted: WantedAccounts | undefined): AccountsReport {
   return { revision, isComplete: true, users: users.map(state), databases: databases.map(state) };
 }
 
-/** The pod's second address: an API server takes none of 127.0.0.0/8 into an EndpointSlice. */
+/** Derives a second pod address, because the API server rejects 127.0.0.0/8 in an EndpointSlice. */
 const secondOf = (ip: string): string => {
   const [a = 0, b = 0, c = 0, d = 0] = ip.split(".").map(Number);
   return `fd00::${(a * 256 + b).toString(16)}:${(c * 256 + d).toString(16)}`;
 };
 
-/** Where each cluster's Service leads, by the host of its first instance. */
+/** The published address of each cluster's primary, by the host name of its first instance. */
 const published = new Map<string, string>();
 
-/** The first instance leads: its Service leads to it. */
+/** Points the primary Service at the first instance, which is always the primary. */
 async function publish(host: string, ip: string): Promise<void> {
   const { instance, cluster, namespace } = partsOf(host);
   if (instance !== names.instance(cluster, 0) || published.get(host) === ip) return;
@@ -150,7 +150,7 @@ async function bodyOf(request: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
-/** The first instance leads, everybody the intent names votes. */
+/** Reports the first instance as the primary, and all members except learners as voters. */
 function statusOf(host: string): MemberStatus {
   const { instance, cluster } = partsOf(host);
   const intent = intents.get(host);
@@ -215,7 +215,7 @@ async function run({ metadata, status, ...rest }: Pod): Promise<void> {
   tell({ what: "pod", at: Date.now(), key: `${metadata.namespace}/${metadata.labels?.[LABEL.cluster]}` });
 }
 
-/** A few at a time: a node is not asked to run thousands in a second either. */
+/** Pods start a few at a time, because real nodes do not start thousands per second either. */
 const waiting: Pod[] = [];
 let running = 0;
 function work(): void {

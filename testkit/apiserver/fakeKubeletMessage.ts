@@ -1,4 +1,4 @@
-/** What the fake nodes report. */
+/** An IPC message from the fake kubelet to its parent. */
 export type KubeletMessage =
   | /** Requests to agents since the start. */
     { readonly what: "requests"; readonly count: number }

@@ -1,6 +1,6 @@
 /**
- * Porpoise installed on a real API server, with fake nodes and agents; counts the calls and what each process
- * costs.
+ * Installs Porpoise on a real API server with fake nodes and agents, and measures the API calls and resource
+ * usage of each process.
  */
 import { fork, type ChildProcess } from "node:child_process";
 import { openSync, readSync, closeSync, statSync } from "node:fs";
@@ -20,7 +20,7 @@ const namespaceOf = (index: number): string => `bench-${Math.floor(index / PER_N
 export const nameOf = (index: number): string => `shop-${index}`;
 export const keyOf = (index: number): string => `${namespaceOf(index)}/${nameOf(index)}`;
 
-/** The cluster of that number: three instances, everything else by default. */
+/** Builds a cluster with three instances and otherwise default settings. */
 export const clusterOf = (index: number, spec: object = {}): KubeObject & { readonly spec: object } => ({
   apiVersion: API_VERSION,
   kind: "MySQLCluster",
@@ -29,21 +29,21 @@ export const clusterOf = (index: number, spec: object = {}): KubeObject & { read
 });
 
 export interface TestInstallationOptions {
-  /** URL by which the module reaches the API server, for a proxy between the two. */
+  /** Returns the URL at which the module reaches the API server, so that a test can insert a proxy. */
   readonly through?: (api: ApiServer) => Promise<string>;
 }
 
-/** Of the fake pods; other tests on this machine use others. */
+/** The address range of the fake pods depends on the PID, so that concurrent tests do not collide. */
 const firstAddress = (): string => `127.${64 + (process.pid % 128)}.${(process.pid >> 7) % 200}.1`;
 
-/** A reading of what the processes have cost so far. */
+/** The cumulative resource usage of the processes at one point in time. */
 export interface Costs {
   readonly controller: Usage;
   readonly admission: Usage;
   readonly apiserver: Usage;
   readonly agentRequests: number;
   readonly at: number;
-  /** Bytes of the audit log. */
+  /** The size of the audit log in bytes. */
   readonly log: number;
 }
 
@@ -63,7 +63,7 @@ export class TestInstallation {
     });
   }
 
-  /** Starts everything; `size` clusters will be made in it. */
+  /** Starts all processes and creates enough namespaces for `size` clusters. */
   static async start(size: number, { through }: TestInstallationOptions = {}): Promise<TestInstallation> {
     const api = await startApiServer({ audit: true, controllers: ["statefulset-controller"] });
     try {
@@ -104,7 +104,7 @@ export class TestInstallation {
     return this.kube.list<MySQLCluster>({ apiVersion: API_VERSION, kind: "MySQLCluster" });
   }
 
-  /** Waits until so many clusters are `Ready` with their present spec. */
+  /** Waits until `count` clusters are `Ready` at their current generation. */
   async untilReady(count: number, limitMs: number): Promise<void> {
     const options = { deadlineMs: limitMs, everyMs: Math.max(250, count * 2) };
     await waitFor(`${count} clusters Ready`, options, async () => {
@@ -124,7 +124,7 @@ export class TestInstallation {
     };
   }
 
-  /** The calls between two readings that `wanted` accepts. */
+  /** Returns the API calls between two samples that match the predicate. */
   calls(before: Costs, after: Costs, wanted: (event: AuditEvent) => boolean): AuditEvent[] {
     const file = openSync(join(this.api.directory, "audit.log"), "r");
     const bytes = Buffer.alloc(after.log - before.log);
@@ -135,7 +135,7 @@ export class TestInstallation {
     return whole.map((line) => JSON.parse(line) as AuditEvent).filter(wanted);
   }
 
-  /** Reconciles that the controller has done, by its own metrics. */
+  /** Reads the total number of reconciles from the controller's metrics. */
   async reconciles(): Promise<number> {
     const text = await (await fetch(this.module.metrics)).text();
     const values = [...text.matchAll(/^porpoise_reconciles_total\{.*?\} (\d+)/gm)];
@@ -147,7 +147,7 @@ export function isReady({ metadata, status }: MySQLCluster): boolean {
   return status?.phase === "Ready" && status.observedGeneration === metadata.generation;
 }
 
-/** The module's own account: controller and admission. */
+/** Returns whether the request came from the controller's or the admission server's ServiceAccount. */
 export function isOurs({ user }: AuditEvent): boolean {
   return /:pepr-porpoise(-watcher)?$/.test(user.username);
 }

@@ -1,6 +1,6 @@
 /**
- * A mutating webhook as a service mesh or a mirror of images has one: it writes into every StatefulSet of a
- * namespace, at each write.
+ * A mutating webhook like that of a service mesh or an image mirror. It modifies every StatefulSet in a
+ * namespace on every write.
  */
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
@@ -10,15 +10,15 @@ import { testAuthority } from "../certificates";
 export const MESH = "porpoise-test-mesh";
 
 export interface MeshOptions {
-  /** Address of this machine that the API server reaches. */
+  /** An address of this machine that the API server can reach. */
   readonly host: string;
   readonly namespace: string;
-  /** Of the container that it adds. */
+  /** The image of the injected container. */
   readonly image: string;
 }
 
 export interface Mesh {
-  /** To be applied, and taken away under the name MESH. */
+  /** The webhook configuration, named MESH_WEBHOOK_NAME. The caller applies and deletes it. */
   readonly configuration: KubeObject;
   /** Names of the StatefulSets that were written, in order. */
   readonly written: readonly string[];
@@ -72,7 +72,7 @@ export async function startMesh({ host, namespace, image }: MeshOptions): Promis
   return { configuration, written, close };
 }
 
-/** One more container, a label, and another policy for the images: in what we apply, not beside it. */
+/** Adds a container and a label, and changes the image pull policy, a field that Porpoise itself applies. */
 function answer({ uid, object }: Asked, image: string): object {
   const { containers = [] } = object.spec?.template.spec ?? {};
   const at = "/spec/template";

@@ -1,10 +1,10 @@
 /**
- * Runs the module with a test's API server as it is installed: admission and controller as two processes,
- * each with its ServiceAccount, its rights and its environment. Only the webhooks lead to a loopback address.
+ * Runs the Pepr module against a test API server. As in a real installation, admission and the controller are
+ * separate processes, each with its own ServiceAccount, permissions and environment. The only difference is
+ * that the webhooks point at a loopback address.
  *
- * The code is bundled from the present sources in a second, so a test needs no build. Manifests come from
- * dist/porpoise.yaml, except for accounts and rights, which are those of package.json, and the kinds in
- * webhooks, which are those of the bundle.
+ * The current sources are bundled in about a second, so tests need no build. Manifests come from
+ * dist/porpoise.yaml, except that RBAC comes from package.json and the webhook rules from the bundle.
  */
 import { fork } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
@@ -31,41 +31,37 @@ export interface ModuleOptions {
   /** Start admission, and register its webhooks. */
   readonly webhooks?: boolean;
   readonly controller?: boolean;
-  /** Everything an installation applies; default: dist/porpoise.yaml. */
+  /** The installation manifests. Defaults to dist/porpoise.yaml. */
   readonly manifests?: readonly Manifest[];
-  /** The module's bundle; default: made of the sources. */
+  /** The path of the module's bundle. By default, it is built from the sources. */
   readonly bundle?: string;
   /** Added to the environment of both processes. */
   readonly env?: Readonly<Record<string, string>>;
-  /** URL of the API server for the module; default: that of the kubeconfig. For a proxy between the two. */
+  /** Overrides the API server URL in the module's kubeconfig, so that a test can insert a proxy. */
   readonly server?: string;
 }
 
 export interface Module {
   readonly controller?: Child;
   readonly admission?: Child;
-  /** Kubeconfig of the controller's account. */
+  /** The kubeconfig of the controller's ServiceAccount. */
   readonly kubeconfig: string;
-  /** URL of the controller's own metrics. */
+  /** The URL of the controller's metrics. */
   readonly metrics: string;
-  /** URL of admission's. */
+  /** The URL of the admission server's metrics. */
   readonly admissionMetrics: string;
-  /** Ends the controller by the signal and starts another. */
+  /** Stops the controller with the signal and starts a new one. */
   readonly restartController: (signal?: NodeJS.Signals) => Promise<Child>;
   readonly stop: () => Promise<void>;
 }
 
 const UP_MS = 60_000;
 const NAMESPACE = "pepr-system";
-/** Of each process. */
 const ACCOUNTS = { admission: "pepr-porpoise", controller: "pepr-porpoise-watcher" } as const;
 const ROOT_MODULES = join(CHECKOUT, "node_modules");
 const API_PATH = "harness";
 
-/**
- * Installs and starts the module. CRDs of crds/ must be there (installCrds). @throws when it does not come
- * up.
- */
+/** Installs and starts the module. Call installCrds first. Throws if a process fails to start. */
 export async function startModule(kubeconfig: string, options: ModuleOptions = {}): Promise<Module> {
   const directory = dirname(kubeconfig);
   const manifests = options.manifests ?? (await installed());
@@ -115,13 +111,13 @@ export async function startModule(kubeconfig: string, options: ModuleOptions = {
   };
 }
 
-/** The manifests of the installation; built when there are none. */
+/** Loads the installation manifests, building them first if they are missing. */
 async function installed(): Promise<Manifest[]> {
   if (!existsSync(INSTALL_FILE)) await buildModule();
   return loadAll(readFileSync(INSTALL_FILE, "utf8")) as Manifest[];
 }
 
-/** The module in one file, its packages beside it in node_modules. @returns `target` */
+/** Bundles the module into `target` and returns that path. Dependencies stay in node_modules. */
 export async function bundleModule(target: string): Promise<string> {
   await bundleWith({
     absWorkingDir: CHECKOUT,
@@ -138,7 +134,7 @@ export async function bundleModule(target: string): Promise<string> {
   return target;
 }
 
-/** Namespace, Pepr's own kind, accounts and rights; those of package.json are the truth. */
+/** Applies the namespace, Pepr's CRD, and the ServiceAccounts and permissions defined by package.json. */
 async function installAccounts(
   kubeconfig: string,
   manifests: readonly Manifest[],
@@ -197,7 +193,7 @@ async function startProcess(input: ProcessInput): Promise<Child> {
     command: [NODE, "--require", join(__dirname, "ports.cjs"), bundle],
     env: {
       ...installedEnvironment(input),
-      // No kubelet brings the packages: the pods that it makes have our image.
+      // There is no kubelet to fetch the npm packages, so the generated pods use the Porpoise image.
       PORPOISE_IMAGE: IMAGES.porpoise("test"),
       NODE_PATH: ROOT_MODULES,
       KUBECONFIG: account[name],
@@ -212,7 +208,7 @@ async function startProcess(input: ProcessInput): Promise<Child> {
       ...input.env,
     },
   });
-  // 404 until Pepr's store was read; then the webhooks are served, too.
+  // /healthz returns 404 until Pepr has read its store and is serving the webhooks.
   await upWhen(child, UP_MS, () => answers({ port: https, path: "/healthz", ca }));
   return child;
 }
@@ -226,11 +222,11 @@ interface Container {
 }
 
 /**
- * As the Deployment of the installation has it; the heap is what Node.js 24 makes of the container's memory:
- * half.
+ * Returns the environment from the process's Deployment. The heap limit is half of the container's memory
+ * limit, which is what Node.js 24 would choose.
  */
 function installedEnvironment({ manifests, name }: ProcessInput): Record<string, string> {
-  // Deployment and account have the same name.
+  // The Deployment and the ServiceAccount have the same name.
   const found = manifests.find(
     ({ kind, metadata }) => kind === "Deployment" && metadata.name === ACCOUNTS[name],
   );
@@ -270,7 +266,7 @@ async function installWebhooks(where: {
     const isMutating = manifest.kind.startsWith("Mutating");
     const url = `https://127.0.0.1:${https}/${isMutating ? "mutate" : "validate"}/${API_PATH}`;
     const rules = rulesOf(bindings.filter((one) => (isMutating ? one.isMutate : one.isValidate) === true));
-    // Pepr's own webhook comes first; one that the manifests add beside it has its own rules.
+    // Pepr's webhook comes first. Any additional webhooks keep their own rules.
     const ours = (manifest["webhooks"] as readonly Webhook[]).map((webhook, index) => ({
       ...webhook,
       clientConfig: { url, caBundle },
@@ -278,11 +274,11 @@ async function installWebhooks(where: {
     }));
     await kube.apply({ ...manifest, webhooks: ours } as KubeObject);
   }
-  // The API server learns of webhook configurations by a watch: wait until it calls one.
+  // The API server picks up webhook configurations asynchronously, through a watch.
   await untilAsked(kubeconfig, bindings);
 }
 
-/** What the bundle binds, as `pepr build` asks it. */
+/** Reads the bundle's bindings in the same way as `pepr build`. */
 function bindingsOf(bundle: string): Promise<Binding[]> {
   return new Promise((resolve, reject) => {
     const env = { ...process.env, NODE_PATH: ROOT_MODULES, PEPR_MODE: "build", LOG_LEVEL: "silent" };
@@ -299,7 +295,7 @@ function bindingsOf(bundle: string): Promise<Binding[]> {
   });
 }
 
-/** One rule a kind, as Pepr's own generator writes them. Pure. */
+/** Builds one webhook rule per kind, as Pepr's generator does. */
 export function rulesOf(bindings: readonly Binding[]): object[] {
   const rules = bindings.map(({ kind, event }) => ({
     apiGroups: [kind.group],

@@ -1,20 +1,21 @@
 /**
- * A real API server without nodes: etcd and kube-apiserver from the sandbox's cache, on free loopback ports,
- * in about five seconds. Several can run at once, and none needs the sandbox or its lock. For tests of
- * admission, CRDs, RBAC and the controller's calls.
+ * Starts a real API server without nodes, for tests of admission, CRDs, RBAC and the controller's API calls.
+ * etcd and kube-apiserver come from the sandbox's cache and start on free loopback ports in about five
+ * seconds. Several servers can run concurrently, and none needs the sandbox or its lock.
  *
- *   const api = await startApiServer();             // { kubeconfig, url, directory, audit(), stop() }
- *   await installCrds(api.kubeconfig);               // crds/*.yaml, served
- *   const module = await startModule(api.kubeconfig, { webhooks: true, controller: true });   // module.ts
- *   const kube = kubeOf(api.kubeconfig); // as administrator; or kubectl(api.kubeconfig, ["get", ...])
- *   ...
- *   await module.stop();
- *   await api.stop();
+ * ```ts
+ * const api = await startApiServer();
+ * await installCrds(api.kubeconfig);
+ * const operator = await startOperatorProcesses(api.kubeconfig, { webhooks: true, controller: true });
+ * const kube = createKubeClientFromFile(api.kubeconfig);
+ * // ...
+ * await operator.stop();
+ * await api.stop();
+ * ```
  *
- * Options: `audit: true` logs every request (audit() parses it); `controllers:
- * ["garbage-collector-controller", ...]` runs kube-controller-manager with exactly these. Without it no
- * garbage is collected, StatefulSets get no pods, and deleted Namespaces stay. The processes end with the one
- * that started them; the next start removes what a killed test left in the temporary directory.
+ * Without the `controllers` option, there is no garbage collection, StatefulSets get no pods, and deleted
+ * Namespaces remain. The processes exit with their parent, and the next start removes any temporary
+ * directories that a killed test left behind.
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -33,27 +34,27 @@ import { answers, freePorts, startChild, upWhen, type Child } from "./children";
 import { sleep } from "../waits";
 
 export interface ApiServer {
-  /** Of the administrator (system:masters). */
+  /** The administrator's kubeconfig (system:masters). */
   readonly kubeconfig: string;
   readonly url: string;
-  /** Logs, keys and data, until stop(). */
+  /** Holds the logs, keys and data. stop() deletes it. */
   readonly directory: string;
   readonly pids: { readonly apiserver: number; readonly etcd: number };
-  /** What was asked so far; empty without `audit`. */
+  /** Returns the requests so far. The list is empty unless the `audit` option is set. */
   readonly audit: () => AuditEvent[];
   readonly stop: () => Promise<void>;
 }
 
 export interface ApiServerOptions {
-  /** Logs every request with who asked and the answer's code. */
+  /** Logs every request with its user and response code. */
   readonly audit?: boolean;
-  /** Controllers of kube-controller-manager to run. */
+  /** Runs kube-controller-manager with exactly these controllers, such as "garbage-collector-controller". */
   readonly controllers?: readonly string[];
-  /** Admission plugins beside those that are on by default. */
+  /** Admission plugins to enable in addition to the defaults. */
   readonly plugins?: readonly string[];
 }
 
-/** As audit.k8s.io/v1 has it, as far as tests look. */
+/** The fields of an audit.k8s.io/v1 Event that tests use. */
 export interface AuditEvent {
   readonly verb: string;
   readonly requestURI: string;
@@ -73,7 +74,7 @@ export interface AuditEvent {
 const PREFIX = "porpoise-api-";
 const LOOPBACK = "127.0.0.1";
 const UP_MS = 60_000;
-/** Another process may take a port between its choice and its use. */
+/** Another process may take a free port before the server binds it. */
 const TRIES = 3;
 
 const LEAVES: readonly Leaf[] = [
@@ -83,7 +84,7 @@ const LEAVES: readonly Leaf[] = [
   { file: "webhooks", cn: "webhooks", dns: ["localhost"], ips: [LOOPBACK] },
 ];
 
-/** Starts one. @throws when the sandbox's binaries were never built, or it does not come up. */
+/** Throws if the sandbox's binaries have not been built or the server fails to start. */
 export async function startApiServer(options: ApiServerOptions = {}): Promise<ApiServer> {
   if (!existsSync(binaryOf("kube-apiserver")))
     throw new Error("no kube-apiserver in the cache: `npx tsx sandbox/main.ts build` makes it (once)");
@@ -122,7 +123,7 @@ async function startOnce(options: ApiServerOptions): Promise<ApiServer> {
       binaryOf("kube-apiserver"),
       ...apiServerFlags({ ip: LOOPBACK, port, etcd: `http://${LOOPBACK}:${client}`, files }),
       `--bind-address=${LOOPBACK}`,
-      // No Endpoints of a loopback address: they would be refused, again and again.
+      // Endpoints with a loopback address are invalid, so the reconciler would fail repeatedly.
       "--endpoint-reconciler-type=none",
       ...(options.plugins ?? []).map((plugin) => `--enable-admission-plugins=${plugin}`),
       ...audit,
@@ -155,7 +156,7 @@ function etcdCommand(directory: string, client: number, peer: number): string[] 
   ];
 }
 
-/** A line for each request when its answer is complete; secrets' contents are not logged. */
+/** Writes a policy that logs one line per completed request, without bodies, and returns the flags for it. */
 function auditFlags(directory: string): string[] {
   const policy = {
     apiVersion: "audit.k8s.io/v1",
@@ -165,8 +166,7 @@ function auditFlags(directory: string): string[] {
   };
   put(join(directory, "audit-policy.json"), JSON.stringify(policy));
   const policyFile = `--audit-policy-file=${join(directory, "audit-policy.json")}`;
-  // In MB, so that there is one file: calls are counted from an offset in it, and the default rotates at 100
-  // MB.
+  // Calls are counted from a file offset, so the log must not rotate at the default size of 100 MB.
   return [policyFile, `--audit-log-path=${join(directory, "audit.log")}`, "--audit-log-maxsize=16384"];
 }
 
@@ -194,7 +194,7 @@ function managerCommand(directory: string, port: number, controllers: readonly s
   ];
 }
 
-/** Directories of processes that are gone. */
+/** Removes the temporary directories of test processes that have exited. */
 function removeLeftovers(): void {
   for (const name of readdirSync(tmpdir())) {
     const pid = new RegExp(`^${PREFIX}(\\d+)-`).exec(name)?.[1];
@@ -210,7 +210,7 @@ export function kubectl(
   input?: string,
   timeoutMs?: number,
 ): Promise<string> {
-  // A home of its own: kubectl's cache of what a server serves is kept by address, and ports are used again.
+  // kubectl caches API discovery by address, and ports are reused, so each server needs a separate HOME.
   const home = join(kubeconfig, "..", "home");
   mkdirSync(home, { recursive: true });
   return run(binaryOf("kubectl"), ["--kubeconfig", kubeconfig, ...args], {
@@ -220,7 +220,7 @@ export function kubectl(
   });
 }
 
-/** The controller's client, as the user of the kubeconfig. */
+/** Creates the client that the controller uses, authenticated as the kubeconfig's user. */
 export function kubeOf(kubeconfig: string, fieldManager = "test"): HttpKube {
   const config = new KubeConfig();
   config.loadFromFile(kubeconfig);
@@ -234,14 +234,14 @@ export async function installCrds(kubeconfig: string, directory = join(CHECKOUT,
   await applyCrds(kubeconfig, crds);
 }
 
-/** Applies CRDs and waits until they are served. @throws when one is refused, or not served after 15 s. */
+/** Applies CRDs and waits until they are served. Throws if one is rejected or is not served within 15 s. */
 export async function applyCrds(kubeconfig: string, crds: readonly KubeObject[]): Promise<void> {
   const kube = kubeOf(kubeconfig);
   await Promise.all(crds.map((crd) => kube.apply(crd)));
   await Promise.all(crds.map((crd) => served(kube, crd)));
 }
 
-/** A CRD is "Established" a moment before its first request is answered: ask for objects instead. */
+/** Polls by listing objects, because a CRD becomes Established slightly before it is served. */
 async function served(kube: HttpKube, crd: KubeObject): Promise<void> {
   const { group, names, versions } = (crd as unknown as { spec: CrdSpec }).spec;
   const query = { apiVersion: `${group}/${versions[0]?.name}`, kind: names.kind };

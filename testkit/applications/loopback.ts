@@ -1,6 +1,6 @@
 /**
- * A cluster of real agents and mysqlds on this machine's loopback, without Kubernetes
- * (testkit/process/cluster.ts).
+ * An application target made of real agents and mysqld processes on loopback, without Kubernetes. See
+ * testkit/process/cluster.ts.
  */
 import { readFileSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
@@ -11,9 +11,9 @@ import { waitUntil, sleep } from "../waits";
 import { Service } from "./service";
 import type { Fault, Undo, Target } from "./target";
 
-/** Of the clusters' addresses, 127.0.<net>.*, unless one beside them needs its own. */
+/** The third octet of the addresses, 127.0.<net>.*. Concurrent clusters must override it. */
 const NET = 61;
-/** Longer than the default time limit of any client. */
+/** The freeze lasts longer than the default timeout of any client. */
 const FROZEN_MS = 15_000;
 
 export async function loopback(
@@ -74,14 +74,14 @@ async function inject(primary: Instance, fault: Fault): Promise<Undo> {
   return () => sleep(FROZEN_MS).then(thaw);
 }
 
-/** Stops every process of the pod. @returns what lets them go on */
+/** Suspends every process of the instance and returns a function that resumes them. */
 export async function freeze(instance: Instance): Promise<() => void> {
   const pids = await processesOf(instance);
   for (const pid of pids) process.kill(pid, "SIGSTOP");
   return () => pids.forEach((pid) => signalIfAny(pid, "SIGCONT"));
 }
 
-/** The supervisor first: it would restart the others. */
+/** Lists the supervisor first, because it would restart the other processes if they froze before it. */
 async function processesOf({ supervisor }: Instance): Promise<number[]> {
   const pid = supervisor?.pid ?? 0;
   const children = await readFile(`/proc/${pid}/task/${pid}/children`, "utf8");
@@ -92,6 +92,6 @@ function signalIfAny(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // Its agent was replaced meanwhile.
+    // The agent has been replaced in the meantime.
   }
 }

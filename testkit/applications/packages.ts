@@ -11,7 +11,7 @@ import { CACHE } from "../process/mysqlPackage";
 
 const HOME = join(CACHE, "applications");
 
-/** A root file system for `chroot`: the packages with all they depend on, unpacked and not installed. */
+/** Unpacks the packages and their dependencies into a root file system for `chroot`, and returns its path. */
 export async function rootOf(
   name: string,
   packages: readonly string[],
@@ -27,10 +27,7 @@ export async function rootOf(
   return dir;
 }
 
-/**
- * A library of Java's, as `group:name:version`, from where this machine's Maven has its own. @returns the
- * file
- */
+/** Fetches a Java library (`group:name:version`) with the host's Maven and returns the path of the JAR. */
 export async function jarOf(artifact: string): Promise<string> {
   const folder = join(HOME, "java");
   const file = join(folder, `${artifact.split(":").slice(1).join("-")}.jar`);
@@ -39,7 +36,7 @@ export async function jarOf(artifact: string): Promise<string> {
   return file;
 }
 
-/** Where a package alone is unpacked, and which version that is. */
+/** Unpacks one package without its dependencies, and returns its directory and version. */
 export async function unpacked(wanted: Package): Promise<{ dir: string; version: string }> {
   const home = join(HOME, "packages", wanted.name);
   const dir = join(home, "files");

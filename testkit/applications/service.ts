@@ -1,4 +1,4 @@
-/** A Service on loopback: each new connection leads to the present endpoint, and stays with it. */
+/** Emulates a Service on loopback. A new connection goes to the current endpoint and stays there. */
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
@@ -15,7 +15,7 @@ export class Service {
     this.server = createServer((near) => void this.carry(near));
   }
 
-  /** `host`: where it listens. */
+  /** Listens on a free port of `host`. */
   static async open(endpoint: () => Promise<Endpoint | undefined>, host = "127.0.0.1"): Promise<Service> {
     const service = new Service(endpoint);
     service.server.listen({ host, port: 0 });
@@ -39,7 +39,7 @@ export class Service {
     const far = connect(to);
     this.keep(far);
     near.on("close", () => far.destroy());
-    // A client that the endpoint refuses learns of it at once, as from a real Service.
+    // As with a real Service, the client is reset immediately if the endpoint refuses the connection.
     far.on("close", (failed) => (failed ? near.resetAndDestroy() : near.destroy()));
     near.pipe(far);
     far.pipe(near);

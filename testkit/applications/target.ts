@@ -1,4 +1,6 @@
-/** A cluster that applications use, on loopback or in the sandbox's Kubernetes, and its faults. */
+/**
+ * The cluster that application tests run against, on loopback or in the sandbox, and its injectable faults.
+ */
 
 export interface Account {
   readonly username: string;
@@ -6,41 +8,39 @@ export interface Account {
   readonly database: string;
 }
 
-/** The account's Secret, and the address behind its `host`. */
+/** The contents of the account's Secret, and the IP address that its `host` resolves to. */
 export interface Login extends Account {
   readonly host: string;
   readonly ip: string;
   readonly port: number;
-  /** PEM. */
+  /** The CA certificate in PEM format. */
   readonly ca: string;
 }
 
-/** Ends the fault, where it does not end by itself. */
+/** Reverts a fault, unless the cluster recovers from it automatically. */
 export type Undo = () => Promise<void>;
 
 export const FAULTS = ["mysqld killed", "planned switchover", "primary frozen"] as const;
-/**
- * Where a controller is at work: the account has a new password and the cluster a new CA before it is over.
- */
+/** A fault that also rotates the account's password and the cluster's CA. It requires a controller. */
 export const RENEWAL = "renewal, mysqld killed";
 export type Fault = (typeof FAULTS)[number] | typeof RENEWAL;
 
 export interface Target {
   readonly login: Login;
-  /** Where the applications listen for their users. */
+  /** The address that the applications listen on. */
   readonly listen: string;
-  /** The command line that runs `command` where the Service is reached. */
+  /** Wraps a command so that it runs where the Service is reachable. */
   readonly beside: (command: readonly string[]) => string[];
   /**
-   * Keeps `password` and `ca.crt` of the account's Secret in the folder, as Kubernetes does in a pod.
-   * @returns what ends it
+   * Keeps `password` and `ca.crt` in the folder up to date, like a mounted Secret. Returns a function that
+   * stops the updates.
    */
   mount(folder: string): Promise<() => void>;
-  /** Waits for a primary that all members follow. */
+  /** Waits until there is a primary and all members replicate from it. */
   whole(): Promise<void>;
-  /** Injects the fault into the present primary. */
+  /** Injects the fault into the current primary. */
   inject(fault: Fault): Promise<Undo>;
-  /** Rows, read at the primary as the application. */
+  /** Runs a query on the primary as the application account. */
   query(statement: string): Promise<Record<string, unknown>[]>;
   close(): Promise<void>;
 }
