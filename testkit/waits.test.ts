@@ -16,12 +16,14 @@ test("waitUntil's timeout names the condition, and includes an error only if the
     throw new Error("refused");
   };
   await expect(waitUntil("the port", refused, 50)).rejects.toThrow(
-    "not within 50 ms: the port; at last: Error: refused",
+    'timed out after 50 ms waiting for "the port"; last error: Error: refused',
   );
   let asked = 0;
   const answers = (): boolean => {
     asked += 1;
     return asked === 1 ? refused() : false;
   };
-  await expect(waitUntil("a yes", answers, 50)).rejects.toThrow(/^not within 50 ms: a yes$/);
+  await expect(waitUntil("success", answers, 50)).rejects.toThrow(
+    /^timed out after 50 ms waiting for "success"$/,
+  );
 });

@@ -23,7 +23,7 @@ export async function waitFor<T>(
   probe: () => Promise<{ readonly value: T } | string> | { readonly value: T } | string,
 ): Promise<T> {
   const end = Date.now() + deadlineMs;
-  let last = "nothing seen";
+  let last = "no result";
   do {
     try {
       const answer = await limit(Math.max(1000, end - Date.now()), Promise.resolve(probe()));
@@ -34,7 +34,9 @@ export async function waitFor<T>(
     }
     await sleep(everyMs);
   } while (Date.now() < end);
-  throw new Overdue(`${what}: not after ${Math.round(deadlineMs / 1000)} s; last seen: ${last}`);
+  throw new Overdue(
+    `timed out after ${Math.round(deadlineMs / 1000)} s waiting for "${what}"; last seen: ${last}`,
+  );
 }
 
 /**
@@ -56,8 +58,8 @@ export async function waitUntil(
       cause = error;
     }
     if (performance.now() > until) {
-      const last = cause === undefined ? "" : `; at last: ${String(cause)}`;
-      throw new Error(`not within ${limitMs} ms: ${what}${last}`, { cause });
+      const last = cause === undefined ? "" : `; last error: ${String(cause)}`;
+      throw new Error(`timed out after ${limitMs} ms waiting for "${what}"${last}`, { cause });
     }
     await sleep(20);
   }
@@ -67,7 +69,7 @@ export async function waitUntil(
 export async function limit<T>(ms: number, work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, fail) => {
-    timer = setTimeout(() => fail(new Error(`no answer in ${ms} ms`)), ms);
+    timer = setTimeout(() => fail(new Error(`no response within ${ms} ms`)), ms);
   });
   try {
     return await Promise.race([work, late]);

@@ -74,7 +74,7 @@ export async function upWhen(child: Child, limitMs: number, holds: () => Promise
     if (await holds().catch(() => false)) return;
     const ended = child.ended();
     if (ended !== undefined || Date.now() > endMs) {
-      const what = ended === undefined ? `not up after ${limitMs} ms` : `ended with ${ended}`;
+      const what = ended === undefined ? `was not ready after ${limitMs} ms` : `exited with ${ended}`;
       throw new Error(`${child.name} ${what}:\n${readFileSync(child.log, "utf8").slice(-3_000)}`);
     }
     await sleep(50);

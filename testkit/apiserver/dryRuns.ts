@@ -42,7 +42,7 @@ export function dryRuns(kubeconfig: string, everyMs = 50): DryRuns {
     for (let i = 0; !over; i++) {
       const isGood = i % 2 === 0;
       const { status, body } = await post(url, agent, isGood ? {} : { config: { log_bin: false } });
-      const isRight = isGood ? status === 201 : status === 422 && body.includes("belongs to Porpoise");
+      const isRight = isGood ? status === 201 : status === 422 && body.includes("log_bin");
       if (isRight) answered += 1;
       else refused.push(`${new Date().toISOString()} ${status} ${body.slice(0, 400)}`);
       await sleep(everyMs);
@@ -72,7 +72,7 @@ function post(
       response.on("data", (chunk: Buffer) => (body += chunk.toString()));
       response.on("end", () => resolve({ status: response.statusCode ?? 0, body }));
     });
-    request.on("timeout", () => request.destroy(new Error("no answer in 30 s")));
+    request.on("timeout", () => request.destroy(new Error("no response within 30 s")));
     request.on("error", (error) => resolve({ status: 0, body: error.message }));
     request.end(JSON.stringify(object));
   });

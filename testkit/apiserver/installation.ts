@@ -107,9 +107,9 @@ export class TestInstallation {
   /** Waits until `count` clusters are `Ready` at their current generation. */
   async untilReady(count: number, limitMs: number): Promise<void> {
     const options = { deadlineMs: limitMs, everyMs: Math.max(250, count * 2) };
-    await waitFor(`${count} clusters Ready`, options, async () => {
+    await waitFor(`${count} Ready clusters`, options, async () => {
       const ready = (await this.clusters()).filter(isReady).length;
-      return ready >= count ? { value: ready } : `${ready} are`;
+      return ready >= count ? { value: ready } : `${ready} Ready`;
     });
   }
 

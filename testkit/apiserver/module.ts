@@ -290,7 +290,7 @@ function bindingsOf(bundle: string): Promise<Binding[]> {
     });
     child.on("exit", () => {
       clearTimeout(limit);
-      reject(new Error(`${bundle} did not say what it binds`));
+      reject(new Error(`${bundle} exited without reporting its bindings`));
     });
   });
 }
@@ -322,6 +322,8 @@ async function untilAsked(kubeconfig: string, bindings: readonly Binding[]): Pro
     );
     if (refused?.includes("denied the request") === true) return;
     if (Date.now() > endMs)
-      throw new Error(`the webhooks are not asked: ${refused ?? "nothing was refused"}`);
+      throw new Error(
+        `the API server is not calling the webhooks: ${refused ?? "an invalid cluster was accepted"}`,
+      );
   }
 }

@@ -87,7 +87,9 @@ const LEAVES: readonly Leaf[] = [
 /** Throws if the sandbox's binaries have not been built or the server fails to start. */
 export async function startApiServer(options: ApiServerOptions = {}): Promise<ApiServer> {
   if (!existsSync(binaryOf("kube-apiserver")))
-    throw new Error("no kube-apiserver in the cache: `npx tsx sandbox/main.ts build` makes it (once)");
+    throw new Error(
+      "kube-apiserver is not in the cache: run `npx tsx sandbox/main.ts build` once to build it",
+    );
   removeLeftovers();
   for (let tries = 1; ; tries++) {
     try {

@@ -67,7 +67,7 @@ async function inject(primary: Instance, fault: Fault): Promise<Undo> {
   if (fault === "mysqld killed") process.kill(await primary.mysqldPid(), "SIGKILL");
   if (fault === "planned switchover") {
     const { status, body } = await primary.ask("POST", "/v1/transfer", { reason: "measured" });
-    if (status !== 200) throw new Error(`the switchover was refused: ${body}`);
+    if (status !== 200) throw new Error(`the switchover was rejected: ${body}`);
   }
   if (fault !== "primary frozen") return () => Promise.resolve();
   const thaw = await freeze(primary);

@@ -6,7 +6,7 @@ import { basename, join } from "node:path";
 export function setUpPhp(root: string): void {
   const share = join(root, "usr/share");
   const version = /^php(\d+\.\d+)-common$/m.exec(readdirSync(share).join("\n"))?.[1];
-  if (version === undefined) throw new Error(`${root} has no PHP`);
+  if (version === undefined) throw new Error(`PHP was not found in ${root}`);
   const command = join(root, "usr/bin/php");
   if (!existsSync(command)) symlinkSync(`php${version}`, command);
   const scanned = join(root, "etc/php", version, "cli/conf.d");
