@@ -1,7 +1,4 @@
-/**
- * The archive of binary logs in whole runs of the controller, with Kubernetes' and the program's parts
- * played.
- */
+/** Tests the archiver Deployment through complete reconciles, with Kubernetes and the archiver simulated. */
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
@@ -25,8 +22,8 @@ const archived = async (more: MySQLClusterSpec["backup"] = {}): Promise<void> =>
 const after = (ms: number): string => new Date(w.nowMs + ms).toISOString();
 const MINUTE = 60_000;
 
-describe("whether it runs", () => {
-  test("with a store it is on; its program is told where, whose and how often", async () => {
+describe("archiver lifecycle", () => {
+  test("runs when the cluster has a store, configured with the store, cluster ID and interval", async () => {
     await archived();
     const { clusterId } = w.cluster().status ?? {};
     expect(w.told()).toMatchObject({
@@ -36,7 +33,7 @@ describe("whether it runs", () => {
     });
   });
 
-  test("its objects, whole", async () => {
+  test("creates objects that match the golden manifest", async () => {
     await archived({
       archive: { store: "disk", interval: "10s", keep: "30d" },
       encryption: { secretName: "backup-key" },
@@ -54,14 +51,14 @@ describe("whether it runs", () => {
   test.each<[string, MySQLClusterSpec]>([
     ["without a store", {}],
     ["turned off", { backup: { ...STORES, archive: { enabled: false } } }],
-  ])("%s there is none, and nothing is told of it", async (_, spec) => {
+  ])("creates no archiver and no archive status %s", async (_, spec) => {
     await w.ready(spec);
     await w.run();
     expect(w.deployment()).toBeUndefined();
     expect(w.cluster().status?.backup).toBeUndefined();
   });
 
-  test("it goes when it is turned off, and when the last pod of a stopped cluster has gone", async () => {
+  test("deletes the archiver when archiving is disabled or the last pod of a stopped cluster is gone", async () => {
     await archived();
     w.change({ backup: { ...STORES, archive: { enabled: false } } });
     w.serve(VOTERS);
@@ -80,7 +77,7 @@ describe("whether it runs", () => {
     expect(w.deployment()).toBeUndefined();
   });
 
-  test("a store that is not there is waited for", async () => {
+  test("creates no archiver while its store is missing", async () => {
     await w.ready({ backup: { ...STORES, archive: { store: "away" } } });
     w.nowMs += 6 * MINUTE;
     await w.run();
@@ -88,10 +85,10 @@ describe("whether it runs", () => {
   });
 });
 
-describe("what it may do", () => {
+describe("archiver permissions", () => {
   const role = () => w.kube.all("Role").find(({ metadata }) => metadata.name.startsWith("shop-archive-"));
 
-  test("it writes to its own pod, also to the next one, and to no other", async () => {
+  test("allows the archiver to patch only its current pod", async () => {
     await archived();
     expect(role()).toMatchObject({ rules: [{ resourceNames: ["shop-archive-1"], verbs: ["patch"] }] });
     w.startPod();
@@ -99,7 +96,7 @@ describe("what it may do", () => {
     expect(role()).toMatchObject({ rules: [{ resourceNames: ["shop-archive-2"] }] });
   });
 
-  test("before there is a pod there is no right: one without a name would hold for all", async () => {
+  test("creates no Role before the pod exists, because empty resourceNames would match every pod", async () => {
     await w.ready({ backup: STORES });
     await w.run();
     expect(w.deployment()).toBeDefined();
@@ -107,7 +104,7 @@ describe("what it may do", () => {
   });
 });
 
-describe("where it goes", () => {
+describe("archiver placement and store access", () => {
   const claim = (...accessModes: readonly string[]) =>
     w.kube.put({
       ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", spec: { accessModes } },
@@ -116,7 +113,7 @@ describe("where it goes", () => {
   const disk = { archive: { store: "disk" } };
   const labels = () => w.deployment()?.spec?.template.metadata?.labels;
 
-  test("to the node of those that mount the same volume, where only one node can", async () => {
+  test("runs on the same node as other pods that mount a ReadWriteOnce store", async () => {
     claim("ReadWriteOnce");
     await archived(disk);
     expect(labels()).toMatchObject({ "porpoise.dev/claim": "backups" });
@@ -129,7 +126,7 @@ describe("where it goes", () => {
     expect(job?.spec?.template.spec?.affinity).toEqual(own);
   });
 
-  test("out of the way of a Job that needs another node, and after it", async () => {
+  test("scales to zero while a Job needs the store's volume on another node", async () => {
     await archived(disk);
     const pod = (status: object) =>
       w.kube.put({
@@ -151,10 +148,10 @@ describe("where it goes", () => {
     expect(await replicas()).toBe(1);
     pod({ phase: "Pending", conditions });
     w.nowMs += 6 * MINUTE;
-    expect(await replicas()).toBe(1); // It waits for something else.
+    expect(await replicas()).toBe(1); // By now something else must be blocking the Job.
   });
 
-  test("to any node, where any can mount it; asked once", async () => {
+  test("runs on any node with a ReadWriteMany store, and reads the access modes only once", async () => {
     claim("ReadWriteMany");
     await archived(disk);
     expect(labels()).not.toHaveProperty("porpoise.dev/claim");
@@ -163,7 +160,7 @@ describe("where it goes", () => {
     expect(labels()).not.toHaveProperty("porpoise.dev/claim");
   });
 
-  test("not to a volume that it would keep from every backup", async () => {
+  test("does not mount a ReadWriteOncePod store, which would block all backups", async () => {
     claim("ReadWriteOncePod");
     await w.ready({ backup: { ...STORES, ...disk } });
     w.nowMs += 6 * MINUTE;
@@ -171,7 +168,7 @@ describe("where it goes", () => {
     expect(w.deployment()).toBeUndefined();
   });
 
-  test("to a MySQLBackupStore elsewhere, with its credentials as they are now", async () => {
+  test("refreshes its copy of the credentials of a MySQLBackupStore in another namespace", async () => {
     const home = { namespace: "platform" };
     const keys = (data: Record<string, string>) =>
       w.kube.put({

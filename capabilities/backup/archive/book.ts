@@ -1,6 +1,6 @@
 /**
- * How far the archive of each cluster is, for the metrics (a status is written seldom, and a lag grows by
- * itself), and which backups it needs.
+ * Caches each cluster's archive progress and the backups that the archive depends on. Metrics read this cache
+ * because the status is written rarely, while the lag grows continuously.
  */
 import type { Status } from "../../run/status/facts";
 import type { FoundArchive } from "../../run/observedBackups";
@@ -11,11 +11,11 @@ interface Entry {
   readonly fromMs?: number;
   readonly toMs?: number;
   /**
-   * Up to when it has all that was committed; before that, since when it is to run. Absent = the cluster is
-   * stopped.
+   * The time up to which every commit is archived or, if nothing is archived yet, when archiving should have
+   * started. Absent while the cluster is stopped.
    */
   readonly reachedMs?: number;
-  /** Paths in the store; absent = not known yet. */
+  /** Store paths of the backups that the archive depends on. Absent until the archiver reports them. */
   readonly needs?: readonly string[];
 }
 
@@ -23,7 +23,7 @@ export interface ArchiveFigures {
   /** "namespace/name" */
   readonly cluster: string;
   readonly lagSeconds?: number;
-  /** Unix times; absent = nothing can be restored yet. */
+  /** The recovery window in Unix time. Absent if nothing can be restored yet. */
   readonly fromSeconds?: number;
   readonly toSeconds?: number;
 }
@@ -31,7 +31,7 @@ export interface ArchiveFigures {
 export class ArchiveBook {
   private readonly entries = new Map<string, Entry>();
 
-  /** `before`: what its status says. */
+  /** `before` is the backup section of the cluster's stored status. */
   note(cluster: string, archive: FoundArchive | undefined, before: Status["backup"]): void {
     if (!archive) return void this.entries.delete(cluster);
     const needs = archive.state?.needs ?? this.entries.get(cluster)?.needs;
@@ -48,8 +48,8 @@ export class ArchiveBook {
   }
 
   /**
-   * Whether a moment that is to be restorable needs the backup at this path; undefined = the archive has not
-   * said yet.
+   * Returns whether the recovery window depends on the backup at `path`, or undefined if the archiver has not
+   * reported yet.
    */
   needs(cluster: string, path: string): boolean | undefined {
     return this.entries.get(cluster)?.needs?.includes(path);

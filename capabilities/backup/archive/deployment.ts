@@ -1,4 +1,4 @@
-/** The Deployment whose pod archives binary logs, and what that pod may do. Pure. */
+/** Builds the archiver's Deployment and RBAC objects. Pure. */
 import type { V1Deployment } from "@kubernetes/client-node";
 import { ADMIN_PORT, MYSQL_PORT } from "../../../api/wire/agent";
 import type { ArchiveConfig } from "../../../api/wire/archive";
@@ -26,13 +26,13 @@ import { ownerOf, type Built, type KubeObject } from "../../../kube/objects";
 export type Deployment = Built<V1Deployment>;
 
 export const COMPONENT = "archive";
-/** Its last piece is on its way to the store. */
+/** Allows time to upload the last segment. */
 const GRACE_SECONDS = 30;
 
-/** Nothing is lost with its folders: a node that is emptied to save money need not wait for it. */
+/** The pod's local directories hold nothing unique, so an autoscaler may drain its node. */
 const MAY_MOVE = { "cluster-autoscaler.kubernetes.io/safe-to-evict": "true" };
 
-/** Kubernetes' default is five minutes, for which nothing would be archived. */
+/** With the Kubernetes default, nothing would be archived for five minutes after a node failure. */
 const LOST_NODE = leavesLostNode(30);
 
 export interface ArchiveInput {
@@ -40,13 +40,16 @@ export interface ArchiveInput {
   readonly clusterId: string;
   readonly asked: ArchiveSettings;
   readonly place: FoundPlace;
-  /** MySQL's port shows a certificate that others signed: the members' entrance is used. */
+  /** The client port presents an externally issued certificate, so the archiver uses the admin port. */
   readonly isCertified?: boolean;
-  /** For the moment it has no pod. */
+  /** Temporarily scales the Deployment to zero. */
   readonly isAside?: boolean;
 }
 
-/** By the UID, as for Jobs: the account of cluster shop-archive has the short name. */
+/**
+ * Includes the UID, as Job names do, to avoid a clash with the ServiceAccount of a cluster named
+ * shop-archive.
+ */
 export const companionName = ({ metadata: { name, uid } }: Cluster): string =>
   jobName({ name: names.archive(name), uid });
 
@@ -89,7 +92,7 @@ export function deploymentOf(input: ArchiveInput, settings: Settings): Deploymen
     spec: {
       replicas: input.isAside === true ? 0 : 1,
       revisionHistoryLimit: 0,
-      // Two at once would only get in each other's way, and a volume may take one node at a time.
+      // Two archivers would interfere with each other, and the store's volume may attach to only one node.
       strategy: { type: "Recreate" },
       selector: { matchLabels: { [LABEL.cluster]: c, [LABEL.component]: COMPONENT } },
       template: buildPod({
@@ -108,7 +111,7 @@ export function deploymentOf(input: ArchiveInput, settings: Settings): Deploymen
   };
 }
 
-/** An account, and the right to write the annotations of its own pods. They go with the Deployment. */
+/** Builds a ServiceAccount that may annotate the archiver's own pods. The Deployment owns these objects. */
 export function companionsOf(input: ArchiveInput, owner: Deployment, pods: readonly string[]): KubeObject[] {
   const program = programOf(input);
   const { name, uid = "", namespace } = owner.metadata;
@@ -128,6 +131,6 @@ export function companionsOf(input: ArchiveInput, owner: Deployment, pods: reado
     roleRef: { apiGroup: group, kind: "Role", name: program.name },
     subjects: [{ kind: "ServiceAccount", name: accountOf(program), namespace }],
   };
-  // Without a name the right would be one to all pods.
+  // A Role with empty resourceNames would apply to every pod.
   return [...(own ? [account] : []), ...(pods.length > 0 ? [role, binding] : [])];
 }

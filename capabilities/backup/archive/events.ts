@@ -1,4 +1,4 @@
-/** What of the archive is worth an event: a gap and its end, and who keeps binary logs for it. Pure. */
+/** Builds events for archive gaps and for members that retain unarchived binary logs. Pure. */
 import type { ClusterEvent } from "../../../api/kinds/events";
 import type { Change } from "../../run/reconciler";
 import { conditionIn } from "../../run/status/facts";

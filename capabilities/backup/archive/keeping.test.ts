@@ -1,4 +1,4 @@
-/** Nothing is deleted on the members before it is archived, until a disk needs it. */
+/** Members retain binary logs until they are archived, unless disk space runs low. */
 import { expect, test } from "vitest";
 import { keepingLogs, type Keeping } from "./keeping";
 

@@ -1,24 +1,24 @@
 /**
- * Which members delete no binary logs because the archive has yet to read them. mysqld deletes them by their
- * age; a full disk would stop all writes, so a member that lacks room gives up what the archive lacks. Pure.
+ * Decides which members suspend binary log purging because the archiver is behind. mysqld purges by age. A
+ * full disk would block all writes, so a member that is low on space purges even unarchived logs. Pure.
  */
 import type { Kept } from "../../run/observedBackups";
 
-/** Of the time after which logs are deleted: further behind than that, they are kept. */
+/** Purging is suspended once the lag exceeds this fraction of the binary log expiry period. */
 const PART = 1 / 4;
-/** A moment behind is up to date. */
+/** A lag up to this value counts as caught up. */
 const UP_TO_DATE_MS = 60_000;
-/** Of a volume. Between the two a member goes on as it was: figures around one limit are no news. */
+/** Free fractions of a volume. Between the two, a member keeps its current setting to avoid flapping. */
 const ROOM = { none: 0.1, enough: 0.12 } as const;
 
 export interface Keeping {
   readonly lagMs: number;
   readonly intervalMs: number;
-  /** After which time mysqld deletes them; 0 = never. */
+  /** The age at which mysqld purges binary logs, or 0 if it never does. */
   readonly expireMs: number;
-  /** Who keeps them now. */
+  /** The members on which purging is currently suspended. */
   readonly before: readonly string[];
-  /** `free`: which part of the volume; absent = nobody knows. */
+  /** `free` is the free fraction of the member's volume, if known. */
   readonly members: readonly { readonly name: string; readonly free?: number }[];
 }
 

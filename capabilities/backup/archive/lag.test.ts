@@ -1,4 +1,3 @@
-/** From when on somebody is told that the archive is behind. */
 import { expect, test } from "vitest";
 import type { FoundArchive } from "../../run/observedBackups";
 import { isLate } from "./lag";
@@ -17,7 +16,7 @@ test.each<[string, Partial<FoundArchive> & { readonly madeAgo: number }, number 
   ["of a stopped cluster", { madeAgo: 600, rests: true }, 600, false],
   ["within ten long intervals", { madeAgo: 600, intervalMs: 600_000 }, 90, false],
   ["beyond them", { madeAgo: 600, intervalMs: 600_000 }, 101, true],
-])("%s", (_, { madeAgo, ...found }, toldAgo, expected) => {
+])("the archive %s", (_, { madeAgo, ...found }, toldAgo, expected) => {
   const archive = { intervalMs: 30_000, sinceMs: ago(madeAgo).getTime(), ...found };
   const before = toldAgo === undefined ? undefined : { restorableTo: ago(toldAgo).toISOString() };
   expect(isLate(archive, before, now)).toBe(expected);

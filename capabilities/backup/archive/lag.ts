@@ -1,37 +1,36 @@
-/** How far the archive is behind, and from when on that is told. Pure. */
+/** Computes the archive lag and decides when to report it. Pure. */
 import type { Status } from "../../run/status/facts";
 import type { FoundArchive } from "../../run/observedBackups";
 
-/** Fewer intervals, or less time, are no news: a pod is replaced, a primary is elected, a store is busy. */
+/** A shorter lag is normal while a pod is replaced, a primary is elected or the store is busy. */
 const LATE_INTERVALS = 10;
 const LATE_MS = 300_000;
-/** What is known to stand in its way may need a person. */
+/** A known blocker may need an administrator, so it is reported sooner. */
 const TROUBLED_MS = 60_000;
 /**
- * The same of what its pod says of the store: in a quiet hour the store's last mark is a minute and a half
- * old anyway.
+ * Applies when the archiver itself reports an error. It is longer because an idle cluster's latest checkpoint
+ * is normally up to 90 seconds old.
  */
 const UNSTORED_MS = 150_000;
 
-/** Up to when it has the history, ms since 1970; undefined = it has none yet. */
+/** Returns the Unix time in milliseconds up to which commits are archived, or undefined if none are. */
 export function reachedMs(
   { state }: Pick<FoundArchive, "state">,
   before: Status["backup"],
 ): number | undefined {
-  // Before there is a backup nothing can be restored, and it may be up to date all the same.
+  // Before the first backup there is no recovery window, but the archive can still be up to date.
   const current = state?.to ?? (state && state.problem === undefined ? state.at : before?.restorableTo);
   return current === undefined ? undefined : Date.parse(current);
 }
 
-/** Of a stopped cluster nothing is to be archived. */
+/** A stopped cluster has nothing to archive, so its lag is zero. */
 export function lagMs(archive: FoundArchive, before: Status["backup"], now: Date): number {
   if (archive.rests) return 0;
   return Math.max(0, now.getTime() - (reachedMs(archive, before) ?? archive.sinceMs));
 }
 
 /**
- * Whether somebody should look after it. One that was made a moment ago, as after a stop, has time to catch
- * up.
+ * Returns whether the lag needs attention. A new archiver, for example after a stop, gets time to catch up.
  */
 export function isLate(archive: FoundArchive, before: Status["backup"], now: Date): boolean {
   const sinceMs = Math.max(reachedMs(archive, before) ?? 0, archive.sinceMs);

@@ -1,4 +1,4 @@
-/** Which members keep their binary logs for the archive, by what they say of their volumes. Pure. */
+/** Applies the binary log retention rule to the disk usage that the members report. Pure. */
 import { memoryBytes } from "../../../api/kinds/mysqlcluster";
 import { configOf } from "../../../api/plan/effectiveOptions";
 import { effective } from "../../cluster/options";

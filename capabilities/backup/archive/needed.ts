@@ -1,15 +1,19 @@
-/** Which backups the archive of a cluster begins with. */
+/** Identifies the base backups that a cluster's archive depends on. */
 import { archiveSettings } from "../../../api/kinds/archiveSettings";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { clusterKeyOf } from "../../records/openRecords";
 import type { ArchiveBook } from "./book";
 
-/** By "namespace/name": as a watch has it; null = there is none, undefined = nobody knows. */
+/**
+ * Looks up a watched cluster by "namespace/name". Returns null if it does not exist and undefined if that is
+ * unknown.
+ */
 type Clusters = (key: string) => Pick<MySQLCluster, "spec"> | null | undefined;
 
 /**
- * Whether a backup has to stay for it. While that is not known all do: what is deleted cannot be had back.
+ * Returns a check for whether the archive needs a backup. While that is unknown every backup is kept, because
+ * deletion is irreversible.
  */
 export const neededBy =
   (book: ArchiveBook, clusterOf: Clusters) =>

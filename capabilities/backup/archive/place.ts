@@ -1,4 +1,7 @@
-/** Where the archive goes. At rest nobody is asked: the Deployment tells what its volume demands. */
+/**
+ * Resolves the archive's store. In steady state the volume's access mode is read from the Deployment, not the
+ * API server.
+ */
 import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { LABEL } from "../../../api/kinds/labels";
 import { findStore, modesOf, type FoundPlace } from "../jobs/places";
@@ -28,7 +31,8 @@ export async function placeOf(
 }
 
 /**
- * As they were when the Deployment was made: a claim's modes never change. undefined = it does not mount it.
+ * Infers a claim's access modes, which never change, from the Deployment. Returns undefined if the Deployment
+ * does not mount the claim.
  */
 function modesIn(stored: Deployment | undefined, claim: string): readonly string[] | undefined {
   const { spec, metadata } = stored?.spec?.template ?? {};

@@ -1,4 +1,4 @@
-/** Keeps the archive's pod running, with an account that may tell how it is, and reads what it says. */
+/** Keeps the archiver pod running, allows it to report its state, and reads that state. */
 import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { names } from "../../../api/kinds/names";
@@ -26,7 +26,7 @@ import { stateIn } from "./state";
 import { ownerText, whoNeedsIt } from "./yieldNode";
 
 interface Running extends Pick<FoundArchive, "state" | "trouble" | "asideFor" | "isWithoutPod"> {
-  /** When its Deployment was made; absent = there is none yet. */
+  /** The Deployment's creation time. Absent if it does not exist yet. */
   readonly made?: string;
   readonly foreign?: readonly ForeignObject[];
 }
@@ -47,7 +47,8 @@ export async function keepRunning(context: Context, asked: ArchiveSettings): Pro
     node: pods.flatMap(({ spec }) => spec?.nodeName ?? [])[0],
     now: context.now,
   });
-  // Its pod is refused while its account, which goes with the Deployment, is not there.
+  // A new Deployment starts without replicas: its pod would be rejected until the ServiceAccount that it owns
+  // exists.
   const isAside = !stored || needy !== undefined;
   const isCertified = showsOthers(context);
   const input = { cluster, clusterId, asked, place, isAside, isCertified };
@@ -60,13 +61,16 @@ export async function keepRunning(context: Context, asked: ArchiveSettings): Pro
   const config = configIn(wanted.spec?.template);
   const pod = pods.find((one) => configIn(one) === config);
   const said = await saidBy(context, made, { pod, needy });
-  // Its credentials may have changed where they come from.
+  // The original credentials may have changed since they were copied.
   const isNew = configIn(stored?.spec?.template) !== config || said.state?.problem !== undefined;
   const unlent = isNew ? await lend(context, input, made) : {};
   return { ...madeAt(made), ...said, ...unlent, ...(others.length > 0 && { foreign: others }) };
 }
 
-/** MySQL's port has a certificate by which nobody of ours may trust it. */
+/**
+ * Returns whether the client port presents an externally issued certificate, which Porpoise's own pods must
+ * not trust.
+ */
 const showsOthers = ({ secrets, name }: Context): boolean => isOthers(secrets.get(names.tlsSecret(name)));
 
 async function lend(
@@ -83,7 +87,7 @@ async function lend(
   }
 }
 
-/** What its program says, and what Kubernetes says of it. */
+/** Combines the archiver's own report with what Kubernetes reports about its pod. */
 async function saidBy(
   { kube }: Context,
   made: Deployment,
@@ -91,7 +95,7 @@ async function saidBy(
 ): Promise<Pick<Running, "state" | "trouble" | "isWithoutPod" | "asideFor">> {
   if (needy) return { asideFor: ownerText(needy) };
   const state = pod && stateIn(pod);
-  // Volumes and Secrets that are missing are told there alone.
+  // Missing volumes and Secrets are reported only in events.
   const told = pod?.status?.phase === "Pending" ? await toldOf(kube, pod) : [];
   const trouble = troubleOf(made, pod, told);
   if (!pod && trouble === undefined) return { isWithoutPod: true };
@@ -106,7 +110,7 @@ const madeAt = (stored: Deployment | undefined): Pick<Running, "made"> => {
   return made === undefined ? {} : { made };
 };
 
-/** @returns the archive's own, and all others of the cluster */
+/** Returns the archiver's pods and the cluster's other pods. */
 async function podsOf({
   kube,
   name,
@@ -119,11 +123,11 @@ async function podsOf({
   return [present.filter(isOwn), present.filter((pod) => !isOwn(pod))];
 }
 
-/** What its program was told: a pod of before says nothing of what is asked now. */
+/** Returns a pod's archiver configuration. Reports from a pod with an outdated configuration are ignored. */
 const configIn = (template: { readonly metadata?: Pick<Pod["metadata"], "annotations"> } | undefined) =>
   template?.metadata?.annotations?.[ANNOTATION.job];
 
-/** Why it does not run, by Kubernetes' own words. */
+/** Explains why the archiver is not running, quoting Kubernetes. */
 function troubleOf(made: Deployment, pod: Pod | undefined, told: readonly ToldEvent[]): string | undefined {
   const refused = made.status?.conditions?.find(
     ({ type, status: is }) => type === "ReplicaFailure" && is === "True",

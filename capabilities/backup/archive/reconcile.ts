@@ -1,6 +1,6 @@
 /**
- * Archives the binary logs of whoever leads, by one pod (backup.js archive). At rest this asks nobody
- * anything: a run sees everything through watches.
+ * Runs one pod (backup.js archive) that archives the primary's binary logs. In steady state this makes no
+ * requests, because everything is read through watches.
  */
 import { archiveSettings } from "../../../api/kinds/archiveSettings";
 import { isStopped } from "../../cluster/cluster";
@@ -11,11 +11,14 @@ import type { FoundArchive } from "../../run/observedBackups";
 import { keepingOf } from "./members";
 import { keepRunning, ownDeployment } from "./pod";
 
-/** Comes after members: their volumes decide who keeps binary logs. */
+/**
+ * Runs after the members reconciler, because the members' free space decides which of them retain binary
+ * logs.
+ */
 export async function reconcileArchive(context: Context): Promise<Partial<Observed>> {
   const { cluster, initialised, now, observed } = context;
   const asked = archiveSettings(cluster.spec);
-  // The last of them closes, and what it has committed by then is still to be archived.
+  // The archiver outlives the last instance pod, so that the final commits are archived.
   const rests = isStopped(cluster) && (observed.instances ?? []).every(({ pod }) => !pod);
   if (!asked || rests) await removeOwn(context, ownDeployment(context));
   if (!asked || !initialised) return {};

@@ -1,4 +1,4 @@
-/** The archive of binary logs (spec.backup.archive): with it any moment can be restored, not only backups. */
+/** Binary log archiving (spec.backup.archive), which enables point-in-time recovery. */
 import { KEEP } from "../../../api/kinds/rights";
 import type { Reconciler } from "../../run/reconciler";
 import { HELD_MS } from "../../run/pace";
@@ -9,7 +9,7 @@ import { PROGRAMS } from "../jobs/rights";
 import { recoverable } from "./recoverable";
 import { status } from "./status";
 
-/** Comes after members and backups. `book`: who tells the metrics. */
+/** Runs after the members and backups reconcilers. The cache feeds the archive metrics. */
 export const createArchiveReconciler = (book?: ArchiveBook): Reconciler => ({
   name: "archive",
   rights: [
@@ -30,7 +30,7 @@ export const createArchiveReconciler = (book?: ArchiveBook): Reconciler => ({
   conditions: recoverable,
   status,
   events,
-  // What its pod says is no news to the watch (watchEvents.ts); the first word is waited for.
+  // The watch ignores the archiver's reports (watchEvents.ts), so the reconciler polls for the first one.
   comeAgainMs: (_, { archive: found }) =>
     found && !found.rests && !found.state && found.trouble === undefined ? HELD_MS : undefined,
   hold: async ({ key, cluster, waitsFor }) => {

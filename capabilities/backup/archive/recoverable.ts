@@ -1,4 +1,4 @@
-/** The archive's part of condition Recoverable. Pure. */
+/** The archive's contribution to the Recoverable condition. Pure. */
 import { names } from "../../../api/kinds/names";
 import type { ForkCause } from "../../../api/wire/archiveState";
 import { rfc3339 } from "../../../kube/time";
@@ -7,7 +7,7 @@ import type { FoundArchive } from "../../run/observedBackups";
 import { isLate, reachedMs } from "./lag";
 import { isArchiving } from "./state";
 
-/** The archive looks for new backups once a minute. */
+/** How long the archiver may take to discover a new backup. It checks once a minute. */
 const SEEN_MS = 300_000;
 
 const FORK_TEXT: Readonly<Record<ForkCause, string>> = {
@@ -17,7 +17,7 @@ const FORK_TEXT: Readonly<Record<ForkCause, string>> = {
     "No member has the binary log that would confirm that the primary continues the archived history.",
 };
 
-/** Only what is bad: that it can be restored at all, the backups say. */
+/** Reports problems only. The backups reconciler is the one that sets Recoverable to True. */
 export function recoverable({ cluster, observed: { archive }, now }: Facts): readonly Finding[] {
   if (!archive) return [];
   const { backup } = cluster.status ?? {};
@@ -36,7 +36,7 @@ export function recoverable({ cluster, observed: { archive }, now }: Facts): rea
   return [bad("Recoverable", "ArchiveBehind", `${since}: ${whyLate(archive, cluster.metadata.name)}`)];
 }
 
-/** What lies between a backup and the archive; undefined = one leads on to the other. */
+/** Describes a gap between the backups and the archive, or returns undefined if there is none. */
 function gapText({ state }: FoundArchive, backup: Status["backup"], now: Date): string | undefined {
   const remedy = "from its end on every moment can be restored";
   const gap = state?.gap;
@@ -53,7 +53,7 @@ function gapText({ state }: FoundArchive, backup: Status["backup"], now: Date): 
   }
   const isAlone = state && state.from === undefined && state.problem === undefined;
   const lastMs = Date.parse(backup?.last ?? "");
-  // Before the first backup there is nothing to lead on from, and that is told by itself.
+  // A cluster that has no backup at all is reported by the backups reconciler.
   if (!isAlone || !(now.getTime() - lastMs > SEEN_MS)) return undefined;
   const what = "The store of the archive has no backup that its binary logs lead on from";
   return `${what}: only backups themselves can be restored. Make a MySQLBackup in that store: ${remedy}.`;

@@ -1,9 +1,9 @@
-/** What the archive's pod says of itself in an annotation. Pure. */
+/** Reads the state that the archiver reports in an annotation on its pod. Pure. */
 import { ARCHIVE_ANNOTATION, ARCHIVE_STATE, type ArchiveState } from "../../../api/wire/archiveState";
 import { messageInText } from "../../../api/wire/schema";
 import type { KubeObject } from "../../../kube/objects";
 
-/** What is no state counts as none. */
+/** Returns undefined if the annotation is missing or invalid. */
 export function stateIn({ metadata }: Pick<KubeObject, "metadata">): ArchiveState | undefined {
   const state = messageInText(ARCHIVE_STATE, metadata.annotations?.[ARCHIVE_ANNOTATION]);
   return typeof state === "string" ? undefined : state;

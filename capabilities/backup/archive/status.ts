@@ -1,4 +1,4 @@
-/** status.backup, as far as the archive tells it. Pure. */
+/** Builds the archive's fields of status.backup. Pure. */
 import type { Facts, Status } from "../../run/status/facts";
 import type { FoundArchive } from "../../run/observedBackups";
 import { lagMs, reachedMs } from "./lag";
@@ -7,14 +7,14 @@ import { rfc3339 } from "../../../kube/time";
 
 type BackupStatus = NonNullable<Status["backup"]>;
 
-/** Of a cluster that nobody writes to the present is told so often: each time is a write. */
+/** How often restorableTo advances on an idle cluster. Each update costs a status write. */
 const QUIET_MS = 300_000;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 
 export function status({ cluster, observed, now }: Facts): Partial<Status> {
   const { archive } = observed;
-  // Where it is off nobody looks any more what the store holds.
+  // With archiving disabled nothing checks the store, so no recovery window is reported.
   if (!archive) return {};
   const before = cluster.status?.backup ?? {};
   const { by: keepingLogs } = archive.logs;
@@ -23,7 +23,7 @@ export function status({ cluster, observed, now }: Facts): Partial<Status> {
 
 function momentsOf(archive: FoundArchive, before: BackupStatus, now: Date): BackupStatus {
   const { state } = archive;
-  // While nobody tells, what was archived is still there.
+  // Archived logs remain restorable while the archiver is not reporting.
   const { from = undefined, to = undefined } = withWindow(state) ?? {
     from: before.restorableFrom,
     to: before.restorableTo,
@@ -43,7 +43,10 @@ function momentsOf(archive: FoundArchive, before: BackupStatus, now: Date): Back
     : { ...shown, ...lag };
 }
 
-/** Nothing was committed since the moment that is told: a later one holds the same data. */
+/**
+ * Returns whether nothing was committed since the reported time, so that a later time would restore the same
+ * data.
+ */
 function isNoNews(
   { restorableFrom, restorableTo = "" }: BackupStatus,
   before: BackupStatus,
@@ -58,13 +61,16 @@ function isNoNews(
   return movedMs >= 0 && movedMs < QUIET_MS && (isQuiet || movedMs === 0);
 }
 
-/** To the second, and never beyond what can be restored. */
+/** Rounds to a whole second. Callers round inwards, so that the window never exceeds what can be restored. */
 function inSeconds(moment: string, way: "up" | "down"): string {
   const seconds = Date.parse(moment) / 1_000;
   return rfc3339(new Date(1_000 * (way === "up" ? Math.ceil(seconds) : Math.floor(seconds))));
 }
 
-/** "12s", "7m", "30m", "5h": the longer the rounder, for each new one is a write. */
+/**
+ * Formats a lag as "12s", "7m", "30m" or "5h". Longer lags are coarser, because each new value costs a status
+ * write.
+ */
 export function lagText(ms: number): string {
   if (ms < MINUTE_MS) return `${Math.floor(ms / 1_000)}s`;
   if (ms >= HOUR_MS) return `${Math.floor(ms / HOUR_MS)}h`;

@@ -1,7 +1,4 @@
-/**
- * What is told of the archive, and done about binary logs and backups that it needs, in whole runs of the
- * controller.
- */
+/** Tests archive status, and the retention of binary logs and base backups, through complete reconciles. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../../kube/objects";
@@ -23,13 +20,13 @@ const archived = async (more: MySQLClusterSpec["backup"] = {}): Promise<void> =>
 const after = (ms: number): string => new Date(w.nowMs + ms).toISOString();
 const MINUTE = 60_000;
 
-describe("what can be restored", () => {
+describe("the recovery window", () => {
   const told = () => {
     const { restorableFrom, restorableTo, archiveLag } = w.cluster().status?.backup ?? {};
     return [restorableFrom, restorableTo, archiveLag];
   };
 
-  test("stands in the status, and stands still while the archive is down", async () => {
+  test("is reported in the status and does not advance while the archiver is down", async () => {
     await archived();
     const [from, to] = ["2026-11-20T02:00:00.5Z", after(-10_000)];
     w.says({ from, to, lastCommit: to });
@@ -42,7 +39,7 @@ describe("what can be restored", () => {
     expect(w.condition("Recoverable").reason).not.toBe("ArchiveBehind");
   });
 
-  test("stays in the status of a stopped cluster, which is not behind", async () => {
+  test("stays in the status of a stopped cluster, which is not reported as behind", async () => {
     await archived();
     const to = after(-10_000);
     w.says({ from: to, to });
@@ -60,7 +57,7 @@ describe("what can be restored", () => {
     expect(w.cluster().status?.backup?.keepingLogs).toBeUndefined();
   });
 
-  test("of a cluster that nobody writes to the present is no news for five minutes", async () => {
+  test("advances only every five minutes on an idle cluster", async () => {
     await archived();
     const lastCommit = after(-MINUTE);
     w.says({ from: lastCommit, to: after(0), lastCommit });
@@ -78,7 +75,7 @@ describe("what can be restored", () => {
     expect(told()[1]).not.toEqual(first[1]);
   });
 
-  test("before the first backup there is no moment, and the lag is no news", async () => {
+  test("is absent before the first backup, and small lag changes cause no status write", async () => {
     await archived();
     w.says({});
     w.nowMs += 3_000;
@@ -91,7 +88,7 @@ describe("what can be restored", () => {
     expect(told()).toEqual(first);
   });
 
-  test("a commit is news at the next look", async () => {
+  test("advances at the next reconcile after a commit", async () => {
     await archived();
     w.says({ to: after(0), lastCommit: after(-MINUTE) });
     await w.run();
@@ -103,7 +100,7 @@ describe("what can be restored", () => {
   });
 });
 
-describe("Recoverable", () => {
+describe("the Recoverable condition", () => {
   const seconds = (moment: string): string => moment.replace(/\.\d+/, "");
   const recoverable = () => w.condition("Recoverable");
   let to: string;
@@ -120,11 +117,11 @@ describe("Recoverable", () => {
     expect(recoverable()).toMatchObject({ status: "True" });
   });
 
-  test("ArchiveGap: the backups are in another store, or of before a restore in place", async () => {
+  test("reports ArchiveGap when the archive's store has no base backup", async () => {
     w.nowMs += 4 * MINUTE;
     w.says({});
     await w.run();
-    expect(recoverable()).toMatchObject({ status: "True" }); // It has not seen the backup yet.
+    expect(recoverable()).toMatchObject({ status: "True" }); // The archiver has not discovered the backup yet.
     w.nowMs += 2 * MINUTE;
     w.says({});
     await w.run();
@@ -184,7 +181,7 @@ describe("Recoverable", () => {
       () => w.startPod(),
       "its pod does not say why. See kubectl logs deployment/shop-archive.",
     ],
-  ])("ArchiveBehind: %s", async (_, happens, why) => {
+  ])("reports ArchiveBehind when %s", async (_, happens, why) => {
     happens();
     await w.run();
     expect(recoverable()).toMatchObject({ status: "True" });
@@ -195,7 +192,7 @@ describe("Recoverable", () => {
     expect(recoverable()).toEqual({ status: "False", reason: "ArchiveBehind", message });
   });
 
-  test("what the store refuses is told after three minutes; of a pod that says nothing, five", async () => {
+  test("reports a lag of three minutes only while the archiver reports an error", async () => {
     w.says({ to, problem: "s3: access denied for shop-mysql" });
     w.nowMs += 3 * MINUTE;
     await w.run();
@@ -205,7 +202,7 @@ describe("Recoverable", () => {
     expect(recoverable().status).toBe("True");
   });
 
-  test("a Secret that is not there is told by the pod's events alone, and after a minute", async () => {
+  test("reports a missing Secret from the pod's events after one minute", async () => {
     w.startPod(pending("True"));
     const pod = w.pod()!;
     w.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
@@ -221,7 +218,7 @@ describe("Recoverable", () => {
     expect(recoverable().message).toContain('secret "backup-key" not found. Make it.');
   });
 
-  test("whom it steps aside for: a Job on another node that waits for the store's volume", async () => {
+  test("names the Job on another node for which the archiver released the store's volume", async () => {
     w.change({ backup: { ...STORES, archive: { store: "disk" } } });
     w.serve(VOTERS);
     await w.run();
@@ -240,7 +237,7 @@ describe("Recoverable", () => {
     );
   });
 
-  test("ArchiveGap: another key since when, and what leads on", async () => {
+  test("reports ArchiveGap with a remedy when the encryption key changes", async () => {
     w.says({ to, gap: { until: "2026-11-21T04:00:00Z", gtids: "5e0c:7-9", number: 4, isOtherKey: true } });
     await w.run();
     await w.run();
@@ -250,7 +247,7 @@ describe("Recoverable", () => {
     expect(recoverable()).toEqual({ status: "False", reason: "ArchiveGap", message });
   });
 
-  test("ArchiveGap: from when to when; its beginning and its end are events", async () => {
+  test("reports the time range of a gap, with events when it appears and when it is resolved", async () => {
     const gap = {
       after: "2026-11-21T03:00:00Z",
       until: "2026-11-21T04:00:00Z",
@@ -283,7 +280,7 @@ describe("binary logs that are not archived yet", () => {
       disk: { freeBytes: free, totalBytes: 100 },
     });
 
-  test("are kept by every member that has room, until the archive has read them", async () => {
+  test("are retained by every member with free space until the archiver has read them", async () => {
     await archived();
     const to = after(0);
     w.says({ to });
@@ -310,7 +307,7 @@ describe("binary logs that are not archived yet", () => {
     expect(w.events("LogsReleased")).toHaveLength(1);
   });
 
-  test("are let go when the archive is turned off", async () => {
+  test("are purged again when archiving is disabled", async () => {
     await archived();
     w.says({ to: after(0) });
     await w.run();
@@ -325,7 +322,7 @@ describe("binary logs that are not archived yet", () => {
   });
 });
 
-describe("a backup that the archive begins with", () => {
+describe("the archive's base backup", () => {
   const since = { cluster: "shop", schedule: "0 2 * * *", keep: { last: 1 } };
   const schedule = { apiVersion: "porpoise.dev/v1", kind: "MySQLBackupSchedule", spec: since } as const;
   const made = (name: string, day: number) => {
@@ -338,7 +335,7 @@ describe("a backup that the archive begins with", () => {
   };
   const left = () => w.kube.all("MySQLBackup").map(({ metadata }) => metadata.name);
 
-  test("stays, whatever its schedule keeps; while nobody knows which one it is, all do", async () => {
+  test("is exempt from schedule retention, as are all backups until the archiver identifies it", async () => {
     w.kube.put({
       ...schedule,
       metadata: { name: "nightly", namespace: "retail", generation: 1 },

@@ -1,16 +1,16 @@
 /**
- * A volume that only one node can mount, and a Job that must go to another node, since a member's data are
- * there: the archive, which can be anywhere, steps aside until the Job has its node, and follows it. Pure.
+ * Resolves contention for a store volume that only one node can mount. A Job may have to run on the node with
+ * a member's data, whereas the archiver can run anywhere. The archiver therefore stops until the Job is
+ * scheduled, and then follows it. Pure.
  */
 import { LABEL } from "../../../api/kinds/labels";
 import type { Pod } from "../../../kube/objects";
 
-/** Where it does not help the Job waits for something else, and binary logs are to be archived. */
+/** A Job that is still pending after this long is blocked by something else, so archiving resumes. */
 const ASIDE_MS = 300_000;
 
 /**
- * Of the archive itself: which volume its store is on (the label of those that mount it), and where its pod
- * is.
+ * The archiver's store volume, identified by the label of the pods that mount it, and the archiver's node.
  */
 export interface Standing {
   readonly claim: string | undefined;
@@ -18,7 +18,7 @@ export interface Standing {
   readonly now: Date;
 }
 
-/** @returns the pod that needs its place; undefined = it may stay where it is */
+/** Returns a pod that needs the store's volume on another node, or undefined if the archiver can stay. */
 export function whoNeedsIt(pods: readonly Pod[], standing: Standing): Pod | undefined {
   return pods.find((pod) => isKeptOut(pod, standing));
 }
@@ -32,8 +32,8 @@ function isKeptOut(pod: Pod, { claim, node, now }: Standing): boolean {
 }
 
 /**
- * Without a node: the scheduler would have it on another. Or it waits on another for the volume, which is
- * attached here.
+ * Returns whether the pod is unschedulable, or is waiting on another node for the volume that is attached to
+ * `node`.
  */
 const isElsewhere = (pod: Pod, node: string | undefined): boolean =>
   scheduledIn(pod)?.status === "False" ||
@@ -41,7 +41,7 @@ const isElsewhere = (pod: Pod, node: string | undefined): boolean =>
 
 const scheduledIn = ({ status }: Pod) => status?.conditions?.find(({ type }) => type === "PodScheduled");
 
-/** "Job back-00000001" */
+/** Returns, for example, "Job back-00000001". */
 export const ownerText = ({ metadata: { labels = {}, name } }: Pod): string => {
   const job = labels["batch.kubernetes.io/job-name"];
   return job === undefined ? `pod ${name}` : `Job ${job}`;

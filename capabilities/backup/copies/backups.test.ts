@@ -1,7 +1,4 @@
-/**
- * A MySQLBackup from `kubectl create` to its end, with Kubernetes', the agents' and the program's parts
- * played.
- */
+/** Tests a MySQLBackup from creation to completion, with Kubernetes, the agents and the Job simulated. */
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import { refuse } from "../../../api/kinds/problem";
@@ -23,7 +20,7 @@ const SCRATCH = {
 } as const;
 const nameOf = (uid: number, backup = "nightly") => `${backup}-0000000${uid}`;
 
-test("a Job copies a replica; its progress and its end are told, and nothing is left of it", async () => {
+test("backs up a replica with a Job, reports progress and the result, and cleans up", async () => {
   w.ask("nightly");
   await w.run();
   const [job] = w.jobs();
@@ -72,7 +69,7 @@ test("a Job copies a replica; its progress and its end are told, and nothing is 
   expect(w.cluster().status?.backup).toEqual({ last: "2026-11-21T12:05:00Z" });
 });
 
-test("its pod may write its own annotations, by an account of its own, and goes with all of that", async () => {
+test("gives the backup pod a ServiceAccount that may patch only that pod and is deleted with the Job", async () => {
   w.ask("nightly");
   await w.run();
   w.startJobs();
@@ -88,10 +85,10 @@ test("its pod may write its own annotations, by an account of its own, and goes 
   expect(w.kube.find(`ServiceAccount retail/${nameOf(1)}`)).toBeUndefined();
 });
 
-describe("who is copied", () => {
+describe("backup source selection", () => {
   const sourceOf = () => (w.configOf(w.jobs()[0])["source"] as { instance: string }).instance;
 
-  test("never one that lags", async () => {
+  test("skips a lagging replica", async () => {
     const behind = { ...w.agents.members.get("shop-1")!, lagMs: 60_000 };
     w.agents.members.set("shop-1", behind);
     w.ask("nightly");
@@ -99,14 +96,14 @@ describe("who is copied", () => {
     expect(sourceOf()).toBe("shop-2");
   });
 
-  test("who is asked for", async () => {
+  test("uses the member named by spec.from", async () => {
     w.ask("nightly", { from: "primary" });
     await w.run();
     expect(sourceOf()).toBe("shop-0");
   });
 });
 
-describe("B5: a backup belongs to one life of one pod", () => {
+describe("B5: a backup is tied to the lifetime of one source pod", () => {
   beforeEach(async () => {
     w.ask("nightly");
     await w.run();
@@ -119,7 +116,7 @@ describe("B5: a backup belongs to one life of one pod", () => {
     w.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "another" } });
   };
 
-  test("the source's pod is gone: failed at once, with the reason; its rest is taken away; the next one runs", async () => {
+  test("fails immediately when the source pod is replaced, deletes the partial data and starts the next backup", async () => {
     w.ask("weekly");
     replaced("shop-1-0");
     await w.run();
@@ -130,7 +127,7 @@ describe("B5: a backup belongs to one life of one pod", () => {
     expect(w.jobs().map(({ metadata }) => metadata.name)).toEqual([`${nameOf(1)}-rest`, nameOf(2, "weekly")]);
   });
 
-  test("once it is copied it needs its source no longer", async () => {
+  test("continues without the source pod once the data is copied", async () => {
     w.progress(nameOf(1), { ...SCRATCH, phase: "storing" });
     replaced("shop-1-0");
     await w.run();
@@ -147,7 +144,7 @@ describe("B5: a backup belongs to one life of one pod", () => {
     ],
     ["it was killed", () => w.end(nameOf(1), undefined, 137), "It ended with code 137 and gave no reason."],
     ["its time is over", () => void (w.nowMs += 25 * 3_600_000), "Not done in time."],
-  ])("%s", async (_, happens, why) => {
+  ])("fails when %s", async (_, happens, why) => {
     happens();
     await w.run();
     expect(w.state("nightly")).toBe(`Failed: ${why}`);
@@ -160,8 +157,8 @@ describe("B5: a backup belongs to one life of one pod", () => {
   }
 });
 
-describe("B6: a controller that starts anew finds its own Job", () => {
-  test("by its name, and makes no second one", async () => {
+describe("B6: a restarted controller", () => {
+  test("finds the existing Job by name and creates no second one", async () => {
     w.ask("nightly");
     await w.run();
     w.startJobs();
@@ -172,7 +169,7 @@ describe("B6: a controller that starts anew finds its own Job", () => {
     expect(w.backup("nightly")?.status?.phase).toBe("Running");
   });
 
-  test("one that ended before it had made the Job: the next one does, at the same path", async () => {
+  test("creates a Job that was not created before the restart, with the same path", async () => {
     w.ask("nightly");
     await w.run();
     const path = w.backup("nightly")?.status?.path;
@@ -184,12 +181,12 @@ describe("B6: a controller that starts anew finds its own Job", () => {
   });
 });
 
-describe("B8: what cannot be done, night after night", () => {
-  /** All that is there, but for what a person reads and what is known of the backups themselves. */
+describe("B8: backups that fail every night do not accumulate objects", () => {
+  /** Lists every object except events, backups and the cluster. */
   const rest = () =>
     [...w.kube.objects.keys()].filter((key) => !/^(Event|MySQLBackup|MySQLCluster) /.test(key)).sort();
 
-  test("one that cannot begin makes nothing, and asks no server", async () => {
+  test("a backup that cannot start creates nothing", async () => {
     const before = rest();
     for (let night = 0; night < 10; night += 1) {
       w.ask(`nightly-${night}`, { store: "mistyped", deadline: "1h" });
@@ -201,7 +198,7 @@ describe("B8: what cannot be done, night after night", () => {
     expect(rest()).toEqual(before);
   });
 
-  test("one that fails leaves nothing but a Job that tidies the store, and goes by itself", async () => {
+  test("a failed backup leaves only a cleanup Job that expires automatically", async () => {
     const before = rest();
     for (let night = 1; night <= 5; night += 1) {
       w.ask("nightly");
@@ -222,7 +219,7 @@ describe("B8: what cannot be done, night after night", () => {
   });
 });
 
-test("B12: a new cluster under an old name has a place of its own in the store", async () => {
+test("B12: a new cluster that reuses a name gets its own path in the store", async () => {
   const placeOf = async (name: string): Promise<string> => {
     w.ask(name);
     await w.run();
@@ -232,7 +229,7 @@ test("B12: a new cluster under an old name has a place of its own in the store",
   const old = await placeOf("before");
   expect(old).toBe(w.cluster().status?.clusterId);
   const ended = w.backup("before");
-  // Deleted with its volumes and keys; its backups stay, and the name is free.
+  // Delete the cluster with its volumes and keys. Its backups remain.
   w.kube.objects.clear();
   w.startAnew();
   await w.ready({ backup: STORES });
@@ -242,8 +239,8 @@ test("B12: a new cluster under an old name has a place of its own in the store",
   expect(fresh).not.toBe(old);
 });
 
-describe("one at a time", () => {
-  test("the others say what they wait for, in the order in which they were asked", async () => {
+describe("the backup queue", () => {
+  test("runs backups one at a time in creation order and reports what queued backups wait for", async () => {
     w.ask("first");
     w.nowMs += 1_000;
     w.ask("second");
@@ -253,7 +250,7 @@ describe("one at a time", () => {
     expect(w.events("Queued")).toEqual(["Waits for MySQLBackup first to end."]);
   });
 
-  test("one that cannot begin keeps no other waiting, touches no server, and fails when its time is over", async () => {
+  test("skips a backup that cannot start, and fails it at its deadline", async () => {
     w.ask("lost", { store: "nowhere", deadline: "1h" });
     w.nowMs += 1_000;
     w.ask("second");
@@ -265,7 +262,7 @@ describe("one at a time", () => {
     expect(w.state("lost")).toBe("Failed: Not begun in time: waited for MySQLBackup second to end.");
   });
 
-  test("what admission would refuse is refused", async () => {
+  test("fails a backup that admission would reject", async () => {
     w.rules = () => [refuse(["spec", "method"], "not supported yet", { got: "dump", remedy: "Use clone." })];
     w.ask("nightly");
     await w.run();
@@ -274,8 +271,8 @@ describe("one at a time", () => {
   });
 });
 
-describe("a cluster with which nothing is done", () => {
-  test("paused: what runs is followed to its end, the rest waits", async () => {
+describe("backups of a cluster that is not being reconciled", () => {
+  test("a running backup finishes while the cluster is paused, and queued backups wait", async () => {
     w.ask("nightly");
     await w.run();
     w.startJobs();
@@ -288,7 +285,7 @@ describe("a cluster with which nothing is done", () => {
     expect(w.backup("nightly")?.status?.phase).toBe("Succeeded");
   });
 
-  test("gone: what runs has failed, and its Job goes", async () => {
+  test("a running backup fails and its Job is deleted when the cluster is deleted", async () => {
     w.ask("nightly");
     await w.run();
     w.startJobs();
@@ -299,7 +296,7 @@ describe("a cluster with which nothing is done", () => {
   });
 });
 
-describe("a MySQLBackupStore", () => {
+describe("a backup to a MySQLBackupStore", () => {
   const store = (spec: object) =>
     w.kube.put({
       ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore", spec },
@@ -310,7 +307,7 @@ describe("a MySQLBackupStore", () => {
     w.serve(["shop-0", "shop-1", "shop-2"]);
   });
 
-  test("is waited for until it is there and admits the cluster's namespace", async () => {
+  test("waits until the store exists and allows the cluster's namespace", async () => {
     w.ask("nightly");
     await w.run();
     expect(w.state("nightly")).toMatch(/Waits for MySQLBackupStore platform\/shared, which does not exist\./);
@@ -322,7 +319,7 @@ describe("a MySQLBackupStore", () => {
     expect(w.state("nightly")).toMatch(/^Pending: Copies shop-1 to gs:\/\/all\//);
   });
 
-  test("lends its credentials for as long as the Job exists", async () => {
+  test("uses a copy of the store's credentials that the Job owns", async () => {
     const data = { "any.json": btoa('{"type": "service_account"}') };
     w.kube.put({
       ...{ apiVersion: "v1", kind: "Secret", data: { ...data, other: "aGk=" } },
@@ -337,7 +334,7 @@ describe("a MySQLBackupStore", () => {
   });
 });
 
-test("the token of a ServiceAccount is lent to nobody", async () => {
+test("never copies a ServiceAccount token as store credentials", async () => {
   const ref = { name: "shared", namespace: "platform" };
   w.change({ backup: { stores: [{ name: "main", ref }], archive: { enabled: false } } });
   w.serve(["shop-0", "shop-1", "shop-2"]);
@@ -358,7 +355,7 @@ test("the token of a ServiceAccount is lent to nobody", async () => {
   expect([w.kube.find(`Secret retail/${nameOf(1)}-store`), w.jobs()]).toEqual([undefined, []]);
 });
 
-test("the Jobs, whole", async () => {
+test("backup Jobs match the golden manifests", async () => {
   const golden = (file: string) => expectGolden(w.plainJobs(), join(__dirname, "testdata", file));
   w.ask("nightly");
   await w.run();
@@ -385,7 +382,7 @@ test("the Jobs, whole", async () => {
   golden("backup-nfs.yaml");
 });
 
-test("a cluster without a store: Recoverable says so", async () => {
+test("reports NoStore in the Recoverable condition of a cluster without a store", async () => {
   w = new PlayedBackups();
   w.kube.put(sample());
   await w.run();
