@@ -50,7 +50,7 @@ describe("archiver lifecycle", () => {
 
   test.each<[string, MySQLClusterSpec]>([
     ["without a store", {}],
-    ["turned off", { backup: { ...STORES, archive: { enabled: false } } }],
+    ["when archiving is disabled", { backup: { ...STORES, archive: { enabled: false } } }],
   ])("creates no archiver and no archive status %s", async (_, spec) => {
     await w.ready(spec);
     await w.run();

@@ -18,7 +18,8 @@ function gapEvents({ before, after, observed }: Change): readonly ClusterEvent[]
   if (is !== undefined) return is === was ? [] : [{ reason: "ArchiveGap", message: is }];
   const { state } = observed.archive ?? {};
   const isOver = was !== undefined && isArchiving(state) && !state?.gap;
-  const message = "A backup leads across the gap in the archive: every moment after it can be restored.";
+  const message =
+    "A backup now follows the gap in the binary log archive. Point-in-time recovery is available from that backup onwards.";
   return isOver ? [{ reason: "ArchiveWhole", message }] : [];
 }
 
@@ -27,9 +28,9 @@ function logEvents({ before, after, observed }: Change): readonly ClusterEvent[]
   const isNeeded = observed.archive?.logs.isNeeded === true;
   const begun = is.filter((name) => !was.includes(name));
   const givenUp = isNeeded ? was.filter((name) => !is.includes(name) && isMember(name, observed)) : [];
-  const kept = `${begun.join(", ")}: deletes no binary logs until the archive, which is behind, has read them.`;
-  const lost = `${givenUp.join(", ")}: its volume is nearly full, so it deletes binary logs again that are not archived.`;
-  const over = "Binary logs are deleted by their age again: the archive has caught up, or is off.";
+  const kept = `Suspended binary log purging on ${begun.join(", ")} until archiving catches up.`;
+  const lost = `Resumed binary log purging on ${givenUp.join(", ")} because disk space is low. Binary logs that are not archived yet may be lost.`;
+  const over = "Resumed binary log purging because archiving has caught up or is disabled.";
   return [
     ...(begun.length > 0 ? [{ reason: "LogsKept", message: kept } as const] : []),
     ...(givenUp.length > 0 ? [{ reason: "LogsGivenUp", message: lost } as const] : []),

@@ -10,40 +10,65 @@ const all = ["shop-0", "shop-1", "shop-2"];
 const week = { intervalMs: 30_000, expireMs: 7 * DAY, before: [], members: three(0.5, 0.5, 0.5) };
 
 test.each<[string, Partial<Keeping> & Pick<Keeping, "lagMs">, boolean, readonly string[]]>([
-  ["up to date", { lagMs: 20_000 }, false, []],
-  ["a day behind, of a week", { lagMs: DAY }, false, []],
-  ["two days behind: nobody deletes any", { lagMs: 2 * DAY }, true, all],
-  ["it catches up, and is not there yet", { lagMs: DAY, before: all }, true, all],
-  ["it has caught up", { lagMs: 40_000, before: all }, false, []],
+  ["purges normally when the archive is up to date", { lagMs: 20_000 }, false, []],
+  ["purges normally with a lag of one day and an expiry of a week", { lagMs: DAY }, false, []],
+  ["suspends purging with a lag of two days and an expiry of a week", { lagMs: 2 * DAY }, true, all],
+  ["keeps purging suspended while the archive catches up", { lagMs: DAY, before: all }, true, all],
+  ["resumes purging when the archive has caught up", { lagMs: 40_000, before: all }, false, []],
   [
-    "who has no room any more gives up",
+    "resumes purging on a member that is low on space",
     { lagMs: 3 * DAY, before: all, members: three(0.5, 0.09, 0.5) },
     true,
     ["shop-0", "shop-2"],
   ],
   [
-    "who has a little is let be as he was",
+    "keeps the setting of a member whose free space is between the thresholds",
     { lagMs: 3 * DAY, before: ["shop-0"], members: three(0.11, 0.11) },
     true,
     ["shop-0"],
   ],
   [
-    "who has made room keeps them again",
+    "suspends purging again on a member that has regained space",
     { lagMs: 3 * DAY, before: ["shop-0"], members: three(0.5, 0.13) },
     true,
     ["shop-0", "shop-1"],
   ],
-  ["nobody has room: it is needed all the same", { lagMs: 3 * DAY, members: three(0.01) }, true, []],
-  ["who does not answer keeps them", { lagMs: 3 * DAY, members: three(undefined) }, true, ["shop-0"]],
-  ["the shortest time there is", { lagMs: 3 * MINUTE, expireMs: 10 * MINUTE }, true, all],
-  ["the same, a little behind", { lagMs: 2 * MINUTE, expireMs: 10 * MINUTE }, false, []],
   [
-    "a long interval is no lag",
+    "reports that retention is needed even when no member has space",
+    { lagMs: 3 * DAY, members: three(0.01) },
+    true,
+    [],
+  ],
+  [
+    "suspends purging on a member whose free space is unknown",
+    { lagMs: 3 * DAY, members: three(undefined) },
+    true,
+    ["shop-0"],
+  ],
+  [
+    "suspends purging with a lag of three minutes and the shortest expiry",
+    { lagMs: 3 * MINUTE, expireMs: 10 * MINUTE },
+    true,
+    all,
+  ],
+  [
+    "purges normally with a lag of two minutes and the shortest expiry",
+    { lagMs: 2 * MINUTE, expireMs: 10 * MINUTE },
+    false,
+    [],
+  ],
+  [
+    "does not count a long archive interval as lag",
     { lagMs: 61 * MINUTE, intervalMs: 60 * MINUTE, expireMs: 60 * MINUTE },
     false,
     [],
   ],
-  ["they are never deleted anyway", { lagMs: 9 * DAY, expireMs: 0, before: all }, false, []],
+  [
+    "needs no retention when binary logs never expire",
+    { lagMs: 9 * DAY, expireMs: 0, before: all },
+    false,
+    [],
+  ],
 ])("%s", (_, given, isNeeded, by) => {
   expect(keepingLogs({ ...week, ...given })).toEqual({ isNeeded, by });
 });

@@ -26,8 +26,9 @@ export async function placeOf(
   const modes = modesIn(stored, claim) ?? (await modesOf(kube, claim, namespace));
   if (modes.includes("ReadWriteMany")) return found;
   if (!modes.includes("ReadWriteOncePod")) return { ...found, oneNode: claim };
-  const what = "which one pod alone can mount (ReadWriteOncePod): no backup could be made beside the archive";
-  return { waitsFor: `another volume than that of PersistentVolumeClaim ${claim}, ${what}` };
+  return {
+    waitsFor: `a store volume that the archiver can share with backup Jobs: PersistentVolumeClaim ${claim} is ReadWriteOncePod`,
+  };
 }
 
 /**

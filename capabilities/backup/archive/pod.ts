@@ -40,7 +40,8 @@ export async function keepRunning(context: Context, asked: ArchiveSettings): Pro
   const { cluster, clusterId, applier, settings } = context;
   const stored = await readOwn<Deployment>(context, ownDeployment(context));
   const place = await placeOf(context, asked, stored);
-  if ("waitsFor" in place) return { ...madeAt(stored), trouble: `It waits for ${place.waitsFor}.` };
+  if ("waitsFor" in place)
+    return { ...madeAt(stored), trouble: `The archiver is waiting for ${place.waitsFor}.` };
   const [pods, jobs] = await podsOf(context);
   const needy = whoNeedsIt(jobs, {
     claim: claimLabel(place)[LABEL.claim],
@@ -83,7 +84,7 @@ async function lend(
     return {};
   } catch (error) {
     if (!(error instanceof NotLent)) throw error;
-    return { trouble: `It waits for ${error.message}.` };
+    return { trouble: `The archiver is waiting for ${error.message}.` };
   }
 }
 
@@ -132,9 +133,12 @@ function troubleOf(made: Deployment, pod: Pod | undefined, told: readonly ToldEv
   const refused = made.status?.conditions?.find(
     ({ type, status: is }) => type === "ReplicaFailure" && is === "True",
   );
-  if (!pod) return refused?.message === undefined ? undefined : `Kubernetes makes no pod: ${refused.message}`;
+  if (!pod)
+    return refused?.message === undefined
+      ? undefined
+      : `Kubernetes cannot create the archiver pod: ${refused.message}`;
   const { name } = pod.metadata;
-  const waits = pod.status?.phase === "Pending" ? hindrance(made, pod, told) : undefined;
-  const why = waits?.replace(`its pod ${name}: `, "") ?? podTrouble(pod)?.message;
-  return why === undefined ? undefined : `Its pod ${name} does not run: ${why}`;
+  const blocker = pod.status?.phase === "Pending" ? describePodBlocker(made, pod, told) : undefined;
+  const why = blocker ?? podTrouble(pod)?.message;
+  return why === undefined ? undefined : `Archiver pod ${name} is not running: ${why}`;
 }

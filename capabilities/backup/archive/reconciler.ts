@@ -17,7 +17,7 @@ export const createArchiveReconciler = (book?: ArchiveBook): Reconciler => ({
       apiVersion: "apps/v1",
       kinds: ["Deployment"],
       verbs: KEEP,
-      why: "creates one for each cluster whose binary logs are archived. Delete: when that is turned off, or the cluster is stopped",
+      why: "runs each cluster's binary log archiver, and deletes it when archiving is disabled or the cluster is stopped",
     },
     ...PROGRAMS,
   ],

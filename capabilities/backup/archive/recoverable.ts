@@ -31,40 +31,40 @@ export function recoverable({ cluster, observed: { archive }, now }: Facts): rea
   const reached = reachedMs(archive, backup);
   const since =
     reached === undefined
-      ? "No binary log is archived yet"
-      : `No binary log is archived since ${rfc3339(new Date(reached))}`;
-  return [bad("Recoverable", "ArchiveBehind", `${since}: ${whyLate(archive, cluster.metadata.name)}`)];
+      ? "No binary logs have been archived yet"
+      : `No binary logs have been archived since ${rfc3339(new Date(reached))}`;
+  return [bad("Recoverable", "ArchiveBehind", `${since}. ${whyLate(archive, cluster.metadata.name)}`)];
 }
 
 /** Describes a gap between the backups and the archive, or returns undefined if there is none. */
 function gapText({ state }: FoundArchive, backup: Status["backup"], now: Date): string | undefined {
-  const remedy = "from its end on every moment can be restored";
+  const remedy = "Create a MySQLBackup to enable point-in-time recovery from that backup onwards.";
   const gap = state?.gap;
   if (gap?.fork) {
     const { fork, until } = gap;
-    return `${FORK_TEXT[fork.cause]} The archive started timeline ${fork.timeline} at ${until}, and no earlier backup belongs to it. Make a MySQLBackup: ${remedy} again.`;
+    return `${FORK_TEXT[fork.cause]} The archive started timeline ${fork.timeline} at ${until}, and no earlier backup belongs to it. ${remedy}`;
   }
   if (gap?.isOtherKey)
-    return `Since ${gap.until} the archive has another key than the backups: no later moment can be restored. Make a MySQLBackup: ${remedy} again. Keep the former key for earlier moments.`;
+    return `Since ${gap.until} the archive has used a different encryption key from the backups, so no later point in time can be restored. ${remedy} Keep the previous key to restore to earlier times.`;
   if (gap) {
-    const since = gap.after === undefined ? "" : `from ${gap.after} `;
-    const what = `Binary logs ${since}to ${gap.until} were deleted before they were archived`;
-    return `${what}: no moment between can be restored. Make a MySQLBackup: ${remedy} again.`;
+    const since = gap.after === undefined ? "up " : `from ${gap.after} `;
+    const what = `Binary logs ${since}to ${gap.until} were purged before they were archived`;
+    return `${what}, so no point in that period can be restored. ${remedy}`;
   }
   const isAlone = state && state.from === undefined && state.problem === undefined;
   const lastMs = Date.parse(backup?.last ?? "");
   // A cluster that has no backup at all is reported by the backups reconciler.
   if (!isAlone || !(now.getTime() - lastMs > SEEN_MS)) return undefined;
-  const what = "The store of the archive has no backup that its binary logs lead on from";
-  return `${what}: only backups themselves can be restored. Make a MySQLBackup in that store: ${remedy}.`;
+  return "Point-in-time recovery is unavailable because the archive's store has no base backup for the archived binary logs. Create a MySQLBackup in that store.";
 }
 
 function whyLate({ state, trouble, asideFor, isWithoutPod }: FoundArchive, c: string): string {
   if (asideFor !== undefined)
-    return `it steps aside for ${asideFor}, which needs their store's volume on another node. It goes on by itself.`;
+    return `The archiver is paused because ${asideFor} needs the store's volume on another node. It will resume automatically.`;
   const why = trouble ?? state?.problem;
-  if (why !== undefined) return `${why.replace(/\.?$/, ".")} It goes on by itself when that is mended.`;
+  if (why !== undefined)
+    return `Cause: ${ensureFullStop(why)} Archiving resumes automatically once this is fixed.`;
   const deployment = `deployment/${names.archive(c)}`;
-  if (isWithoutPod) return `Kubernetes has made no pod for it. See kubectl describe ${deployment}.`;
-  return `its pod does not say why. See kubectl logs ${deployment}.`;
+  if (isWithoutPod) return `Kubernetes has not created the archiver pod. See kubectl describe ${deployment}.`;
+  return `The archiver has reported no error. See kubectl logs ${deployment}.`;
 }

@@ -126,8 +126,7 @@ describe("the Recoverable condition", () => {
     w.says({});
     await w.run();
     const message =
-      "The store of the archive has no backup that its binary logs lead on from: only backups themselves can be " +
-      "restored. Make a MySQLBackup in that store: from its end on every moment can be restored.";
+      "Point-in-time recovery is unavailable because the archive's store has no base backup for the archived binary logs. Create a MySQLBackup in that store.";
     expect(recoverable()).toEqual({ status: "False", reason: "ArchiveGap", message });
   });
 
@@ -150,36 +149,36 @@ describe("the Recoverable condition", () => {
 
   test.each<[string, () => void, string]>([
     [
-      "its program says why",
+      "the archiver reports an error",
       () => w.says({ to, problem: "s3: access denied for shop-mysql" }),
-      "s3: access denied for shop-mysql. It goes on by itself when that is mended.",
+      "Cause: s3: access denied for shop-mysql. Archiving resumes automatically once this is fixed.",
     ],
     [
-      "there is no pod, and nobody says why",
+      "the pod is missing for an unknown reason",
       () => w.kube.objects.delete(`Pod retail/${w.pod()?.metadata.name ?? ""}`),
-      "Kubernetes has made no pod for it. See kubectl describe deployment/shop-archive.",
+      "Kubernetes has not created the archiver pod. See kubectl describe deployment/shop-archive.",
     ],
     [
-      "Kubernetes says why its pod does not run",
+      "the pod cannot be scheduled",
       () =>
         w.startPod({
           phase: "Pending",
           conditions: [{ type: "PodScheduled", status: "False", message: "0/3 nodes fit" }],
         }),
-      "Its pod shop-archive-2 does not run: 0/3 nodes fit. It goes on by itself when that is mended.",
+      "Cause: Archiver pod shop-archive-2 is not running: 0/3 nodes fit. Archiving resumes automatically once this is fixed.",
     ],
     [
-      "its store is gone from the spec",
+      "the store is missing from the spec",
       () => {
         w.change({ backup: { ...STORES, archive: { store: "away" } } });
         w.serve(VOTERS);
       },
-      "It waits for store away in spec.backup.stores. It goes on by itself when that is mended.",
+      "Cause: The archiver is waiting for store away to be added to spec.backup.stores. Archiving resumes automatically once this is fixed.",
     ],
     [
-      "nobody says why",
+      "the archiver reports nothing",
       () => w.startPod(),
-      "its pod does not say why. See kubectl logs deployment/shop-archive.",
+      "The archiver has reported no error. See kubectl logs deployment/shop-archive.",
     ],
   ])("reports ArchiveBehind when %s", async (_, happens, why) => {
     happens();
@@ -188,7 +187,7 @@ describe("the Recoverable condition", () => {
     w.nowMs += 4 * MINUTE;
     w.nowMs += MINUTE;
     await w.run();
-    const message = `No binary log is archived since ${seconds(to)}: ${why}`;
+    const message = `No binary logs have been archived since ${seconds(to)}. ${why}`;
     expect(recoverable()).toEqual({ status: "False", reason: "ArchiveBehind", message });
   });
 
@@ -215,7 +214,9 @@ describe("the Recoverable condition", () => {
     w.nowMs += MINUTE;
     await w.run();
     expect(recoverable()).toMatchObject({ status: "False", reason: "ArchiveBehind" });
-    expect(recoverable().message).toContain('secret "backup-key" not found. Make it.');
+    expect(recoverable().message).toContain(
+      'secret "backup-key" not found. Create the missing Secret or key.',
+    );
   });
 
   test("names the Job on another node for which the archiver released the store's volume", async () => {
@@ -233,7 +234,7 @@ describe("the Recoverable condition", () => {
     await w.run();
     expect(w.deployment()?.spec?.replicas).toBe(0);
     expect(recoverable().message).toMatch(
-      /: it steps aside for Job back-1, which needs their store's volume on another node\. It goes on by itself\.$/,
+      /\. The archiver is paused because Job back-1 needs the store's volume on another node\. It will resume automatically\.$/,
     );
   });
 
@@ -242,8 +243,8 @@ describe("the Recoverable condition", () => {
     await w.run();
     await w.run();
     const message =
-      "Since 2026-11-21T04:00:00Z the archive has another key than the backups: no later moment can be restored. Make a " +
-      "MySQLBackup: from its end on every moment can be restored again. Keep the former key for earlier moments.";
+      "Since 2026-11-21T04:00:00Z the archive has used a different encryption key from the backups, so no later point in time can be restored. " +
+      "Create a MySQLBackup to enable point-in-time recovery from that backup onwards. Keep the previous key to restore to earlier times.";
     expect(recoverable()).toEqual({ status: "False", reason: "ArchiveGap", message });
   });
 
@@ -258,8 +259,8 @@ describe("the Recoverable condition", () => {
     await w.run();
     await w.run();
     const message =
-      "Binary logs from 2026-11-21T03:00:00Z to 2026-11-21T04:00:00Z were deleted before they were archived: no moment " +
-      "between can be restored. Make a MySQLBackup: from its end on every moment can be restored again.";
+      "Binary logs from 2026-11-21T03:00:00Z to 2026-11-21T04:00:00Z were purged before they were archived, so no point in that " +
+      "period can be restored. Create a MySQLBackup to enable point-in-time recovery from that backup onwards.";
     expect(recoverable()).toEqual({ status: "False", reason: "ArchiveGap", message });
     expect(w.events("ArchiveGap")).toEqual([message]);
     w.says({ to });
@@ -292,7 +293,7 @@ describe("binary logs that are not archived yet", () => {
     expect(w.cluster().status?.backup?.keepingLogs).toEqual(VOTERS);
     expect(VOTERS.map(purges)).toEqual(["OFF", "OFF", "OFF"]);
     expect(w.events("LogsKept")).toEqual([
-      "shop-0, shop-1, shop-2: deletes no binary logs until the archive, which is behind, has read them.",
+      "Suspended binary log purging on shop-0, shop-1, shop-2 until archiving catches up.",
     ]);
     disk("shop-1", 9);
     await w.run();

@@ -29,7 +29,7 @@ test("backs up a replica with a Job, reports progress and the result, and cleans
     store: { kind: "s3", bucket: "shop-mysql", prefix: "prod", credentials: "/etc/porpoise/store" },
     source: { instance: "shop-1", host: "shop-1-0.shop-instances.retail.svc", port: 3306, serves: "replica" },
   });
-  expect(w.state("nightly")).toMatch(/^Pending: Copies shop-1 to s3:/);
+  expect(w.state("nightly")).toMatch(/^Pending: Backing up shop-1 to s3:/);
   w.startJobs();
   await w.run();
   expect(w.backup("nightly")?.status?.phase).toBe("Running");
@@ -56,7 +56,7 @@ test("backs up a replica with a Job, reports progress and the result, and cleans
   expect(status?.location).toMatch(LOCATION);
   expect(status?.progress).toBeUndefined();
   expect(w.state("nightly")).toMatch(
-    /^Succeeded: Opened by mysqld 9.7.4, then stored: 1Gi at s3:.* in 4m\w*\.$|in \d+s\.$/,
+    /^Succeeded: Backed up 1Gi to s3:\S+ in \w+\. Verified by starting mysqld 9\.7\.4 on the data\.$/,
   );
   expect([...w.kube.objects.keys()].filter((key) => key.includes(nameOf(1)))).toEqual([]);
   expect(w.events("Started")).toHaveLength(1);
@@ -65,7 +65,9 @@ test("backs up a replica with a Job, reports progress and the result, and cleans
   expect(w.condition("Recoverable")).toMatchObject({ status: "Unknown" });
   await w.sweep();
   await w.run();
-  expect(w.condition("Recoverable").message).toBe("The last good backup is nightly of 2026-11-21T12:05:00Z.");
+  expect(w.condition("Recoverable").message).toBe(
+    "The last successful backup is nightly (2026-11-21T12:05:00Z).",
+  );
   expect(w.cluster().status?.backup).toEqual({ last: "2026-11-21T12:05:00Z" });
 });
 
@@ -120,8 +122,10 @@ describe("B5: a backup is tied to the lifetime of one source pod", () => {
     w.ask("weekly");
     replaced("shop-1-0");
     await w.run();
-    expect(w.state("nightly")).toBe("Failed: The pod of shop-1, which was copied, is gone.");
-    expect(w.events("Failed")).toEqual(["The pod of shop-1, which was copied, is gone."]);
+    expect(w.state("nightly")).toBe(
+      "Failed: The pod of source instance shop-1 was deleted during the backup.",
+    );
+    expect(w.events("Failed")).toEqual(["The pod of source instance shop-1 was deleted during the backup."]);
     const rest = w.jobs().find(({ metadata }) => metadata.name === `${nameOf(1)}-rest`);
     expect(w.configOf(rest!)).toMatchObject({ path: w.backup("nightly")?.status?.path });
     expect(w.jobs().map(({ metadata }) => metadata.name)).toEqual([`${nameOf(1)}-rest`, nameOf(2, "weekly")]);
@@ -135,15 +139,23 @@ describe("B5: a backup is tied to the lifetime of one source pod", () => {
   });
 
   test.each<[string, () => void, string]>([
-    ["its own pod was deleted", () => goneWith(), "Its pod is gone."],
-    ["its Job was deleted", () => w.kube.objects.delete(`Job retail/${nameOf(1)}`), "Its Job is gone."],
+    ["the backup pod was deleted", () => goneWith(), "The pod of Job nightly-00000001 no longer exists."],
     [
-      "the program says why",
+      "the Job was deleted",
+      () => w.kube.objects.delete(`Job retail/${nameOf(1)}`),
+      "Backup Job nightly-00000001 was deleted before it finished.",
+    ],
+    [
+      "the Job reports an error",
       () => w.end(nameOf(1), { error: "s3: access denied." }, 1),
       "s3: access denied.",
     ],
-    ["it was killed", () => w.end(nameOf(1), undefined, 137), "It ended with code 137 and gave no reason."],
-    ["its time is over", () => void (w.nowMs += 25 * 3_600_000), "Not done in time."],
+    [
+      "the container was killed",
+      () => w.end(nameOf(1), undefined, 137),
+      "The Job's container exited with code 137 without reporting an error.",
+    ],
+    ["the deadline has passed", () => void (w.nowMs += 25 * 3_600_000), "The backup exceeded its deadline."],
   ])("fails when %s", async (_, happens, why) => {
     happens();
     await w.run();
@@ -193,7 +205,9 @@ describe("B8: backups that fail every night do not accumulate objects", () => {
       await w.run();
       w.nowMs += 3_600_000;
       await w.run();
-      expect(w.state(`nightly-${night}`)).toMatch(/^Failed: Not begun in time: waited for store mistyped/);
+      expect(w.state(`nightly-${night}`)).toMatch(
+        /^Failed: The backup timed out before starting, while waiting for store mistyped/,
+      );
     }
     expect(rest()).toEqual(before);
   });
@@ -246,8 +260,8 @@ describe("the backup queue", () => {
     w.ask("second");
     await w.run();
     expect(w.jobs()).toHaveLength(1);
-    expect(w.state("second")).toBe("Pending: Waits for MySQLBackup first to end.");
-    expect(w.events("Queued")).toEqual(["Waits for MySQLBackup first to end."]);
+    expect(w.state("second")).toBe("Pending: Waiting for MySQLBackup first to finish.");
+    expect(w.events("Queued")).toEqual(["Waiting for MySQLBackup first to finish."]);
   });
 
   test("skips a backup that cannot start, and fails it at its deadline", async () => {
@@ -255,11 +269,13 @@ describe("the backup queue", () => {
     w.nowMs += 1_000;
     w.ask("second");
     await w.run();
-    expect(w.state("lost")).toBe("Pending: Waits for store nowhere in spec.backup.stores.");
-    expect(w.state("second")).toMatch(/^Pending: Copies shop-1/);
+    expect(w.state("lost")).toBe("Pending: Waiting for store nowhere to be added to spec.backup.stores.");
+    expect(w.state("second")).toMatch(/^Pending: Backing up shop-1/);
     w.nowMs += 3_600_000;
     await w.run();
-    expect(w.state("lost")).toBe("Failed: Not begun in time: waited for MySQLBackup second to end.");
+    expect(w.state("lost")).toBe(
+      "Failed: The backup timed out before starting, while waiting for MySQLBackup second to finish.",
+    );
   });
 
   test("fails a backup that admission would reject", async () => {
@@ -291,7 +307,7 @@ describe("backups of a cluster that is not being reconciled", () => {
     w.startJobs();
     w.kube.objects.delete("MySQLCluster retail/shop");
     await w.run();
-    expect(w.state("nightly")).toBe("Failed: Cluster shop is deleted.");
+    expect(w.state("nightly")).toBe("Failed: Cluster shop was deleted.");
     expect(w.jobs()).toEqual([]);
   });
 });
@@ -313,10 +329,10 @@ describe("a backup to a MySQLBackupStore", () => {
     expect(w.state("nightly")).toMatch(/Waits for MySQLBackupStore platform\/shared, which does not exist\./);
     store({ gcs: { bucket: "all" } });
     await w.run();
-    expect(w.state("nightly")).toMatch(/shared to admit retail in its allowedNamespaces\.$/);
+    expect(w.state("nightly")).toMatch(/shared to allow namespace retail in spec\.allowedNamespaces\.$/);
     store({ gcs: { bucket: "all" }, allowedNamespaces: ["retail"] });
     await w.run();
-    expect(w.state("nightly")).toMatch(/^Pending: Copies shop-1 to gs:\/\/all\//);
+    expect(w.state("nightly")).toMatch(/^Pending: Backing up shop-1 to gs:\/\/all\//);
   });
 
   test("uses a copy of the store's credentials that the Job owns", async () => {
@@ -350,7 +366,7 @@ test("never copies a ServiceAccount token as store credentials", async () => {
   w.ask("nightly");
   await w.run();
   expect(w.state("nightly")).toBe(
-    "Pending: Waits for Secret platform/admin-token of the store to be one of a store: it is the token of a ServiceAccount.",
+    "Pending: Waiting for the backup store's Secret platform/admin-token to contain store credentials instead of a ServiceAccount token.",
   );
   expect([w.kube.find(`Secret retail/${nameOf(1)}-store`), w.jobs()]).toEqual([undefined, []]);
 });
@@ -388,7 +404,8 @@ test("reports NoStore in the Recoverable condition of a cluster without a store"
   await w.run();
   expect(w.condition("Recoverable")).toEqual({
     ...{ status: "False", reason: "NoStore" },
-    message: "spec.backup.stores names none: nothing can be restored.",
+    message:
+      "No backup store is configured in spec.backup.stores, so the cluster cannot be backed up or restored.",
   });
   expect(member("shop-0").ready).toBe(true);
 });
