@@ -1,4 +1,4 @@
-/** Begins a backup: finds its store and its source, writes down where it will be, and makes the Job. */
+/** Starts a backup: resolves its store and source, records its location, and creates the Job. */
 import { backupPath, type DumpConfig } from "../../../api/wire/backups";
 import { ANNOTATION, clusterLabels } from "../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
@@ -43,20 +43,17 @@ import {
 import type { NoSnapshots } from "../../run/observedBackups";
 import { chooseSource, sameSource, type Source } from "./source";
 
-/**
- * After so long a backup has failed, where nobody says otherwise: one that hangs must not keep all others
- * waiting.
- */
+/** Limits how long a hung backup can block the backups queued behind it. */
 const DEADLINE = "24h";
 
-/** An agent that has not measured its data by then will not. */
+/** How long a backup waits for the source's agent to measure its data size. */
 const MEASURED_MS = 60_000;
 
 export function deadlineMs({ spec }: MySQLBackup, cluster?: Cluster): number {
   return parseDurationMs(spec.deadline ?? cluster?.spec.backup?.job?.deadline ?? DEADLINE);
 }
 
-/** The Job's name and place. It is where the cluster's Secrets are. */
+/** The Job runs in the cluster's namespace, because it needs the cluster's Secrets. */
 export function jobOf(
   backup: Pick<MySQLBackup, "metadata">,
   namespace: string,
@@ -64,7 +61,10 @@ export function jobOf(
   return { name: jobName(backup.metadata), namespace };
 }
 
-/** An owner is of the same namespace: the MySQLBackup where it is, else the cluster. */
+/**
+ * An owner must be in the Job's namespace, so the cluster owns the Job of a MySQLBackup from another
+ * namespace.
+ */
 export function ownerFor({ apiVersion, kind, metadata }: MySQLBackup, cluster: Cluster): OwnerReference {
   const own = metadata.namespace === cluster.metadata.namespace;
   const owner = own ? { apiVersion, kind, metadata } : cluster;
@@ -72,13 +72,16 @@ export function ownerFor({ apiVersion, kind, metadata }: MySQLBackup, cluster: C
   return { apiVersion: owner.apiVersion, kind: owner.kind, name, uid };
 }
 
-/** `waitsFor`: the end of a sentence. `backup`: as it is stored since. `refusal`: it will never begin. */
+/**
+ * `backup` is the updated object, if its status was written. A `refusal` means that the backup can never
+ * start.
+ */
 export type Begun =
   | "begun"
   | { readonly waitsFor: string; readonly backup?: MySQLBackup }
   | { readonly refusal: string };
 
-/** `remember`: told of a storage that takes no snapshot of a volume in use. */
+/** Calls `remember` on finding that the storage cannot snapshot a volume in use. */
 export async function begin(
   context: Context,
   store: BackupStore,
@@ -127,7 +130,7 @@ async function beginCopy({ context, store, found }: Beginning, backup: MySQLBack
   return "begun";
 }
 
-/** Called again until the snapshot can be used; then its Job is made. */
+/** Runs on each reconcile until the snapshot is ready, and then creates the verification Job. */
 async function beginSnapshot(way: Snapshotting, backup: MySQLBackup): Promise<Begun> {
   const { context, store } = way;
   const { kube, namespace, now } = context;
@@ -150,7 +153,7 @@ async function beginSnapshot(way: Snapshotting, backup: MySQLBackup): Promise<Be
   return "begun";
 }
 
-/** Its name is on record first: what was asked for must be found, whatever becomes of the controller. */
+/** Records the snapshot's name before creating it, so that a restarted controller can find it. */
 async function askForSnapshot(way: Beginning, backup: MySQLBackup): Promise<Begun> {
   const { context, store } = way;
   const { cluster, clusterId, now } = context;
@@ -191,7 +194,10 @@ async function copyInstead(way: Beginning, backup: MySQLBackup, why: string): Pr
   return beginCopy(way, written);
 }
 
-/** A mysqld opens a volume that is made of it, and the manifest goes to the store. */
+/**
+ * Creates the Job that starts mysqld on a volume created from the snapshot and writes the manifest to the
+ * store.
+ */
 async function proveSnapshot(
   { context, found }: Beginning,
   backup: MySQLBackup,
@@ -199,7 +205,7 @@ async function proveSnapshot(
 ): Promise<Begun> {
   const { kube, cluster, settings, name } = context;
   const { path = "", source: instance = "" } = backup.status ?? {};
-  // Its binary logs tell best what the snapshot holds.
+  // The binary logs of the snapshotted instance are the best record of what the snapshot contains.
   const source = sameSource(context.observed.instances ?? [], instance) ?? found.source;
   const input = inputOf(context, backup, { ...found, source, path });
   const config = { ...input.config, snapshot: snapshot.name, takenOf: instance };
@@ -250,7 +256,7 @@ async function findWay(
   return { named, place, source };
 }
 
-/** One whose Job was not made, or was not seen, keeps its path: what is there is its own. */
+/** A backup whose Job was never created or observed keeps its path, because any data there belongs to it. */
 function pathOf(backup: MySQLBackup, clusterId: string, now: Date): string {
   const { path = "" } = backup.status ?? {};
   if (isPresent(path, clusterId)) return path;

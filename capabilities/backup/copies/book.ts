@@ -1,35 +1,36 @@
 /**
- * What the controller remembers of the backups of each cluster: the last good one, the last that failed, and
- * since when its schedules expect one. So an idle cluster is judged without a call. Fed by the watch and by
- * every sweep.
+ * Caches each cluster's finished backups and what its schedules expect, so that an idle cluster is evaluated
+ * without API requests. The watch and every sweep update the cache.
  *
- * A cluster that was made again under its name, or whose data were exchanged, has another id: backups from
- * before have none of its present data.
+ * A cluster gets a new ID when it is recreated under the same name or its data is swapped. Backups with an
+ * earlier ID do not contain its current data.
  */
 import { isOfAll, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { clusterKeyOf, type Admits } from "../../records/openRecords";
 import { storeIn } from "../jobs/source";
 import type { EndedBackup, NoSnapshots, Summary } from "../../run/observedBackups";
 
-/** A schedule expects a good backup of its cluster since then. */
+/** A schedule expects its cluster to have a successful backup that is newer than `sinceMs`. */
 export interface Expectation {
   /** "namespace/name" */
   readonly cluster: string;
-  /** The schedule's own. */
+  /** The schedule's namespace. */
   readonly namespace: string;
   readonly sinceMs: number;
 }
 
 export class BackupBook {
-  /** By cluster, then by "namespace/name" of the MySQLBackup. */
+  /** Keyed by cluster, then by the MySQLBackup's "namespace/name". */
   private readonly ended = new Map<string, Map<string, EndedBackup>>();
-  /** By cluster. */
+  /** Keyed by cluster. */
   private expectations: ReadonlyMap<string, readonly Expectation[]> = new Map();
-  /** By cluster, as its last run had it. */
+  /** Each cluster's ID as of its latest reconcile. */
   private readonly clusterIds = new Map<string, string>();
-  /** By cluster: what was found out since this controller started; its status keeps it. */
+  /**
+   * Snapshot limitations that this controller has discovered, by cluster. The cluster's status persists them.
+   */
   private readonly withoutSnapshots = new Map<string, NoSnapshots>();
-  /** A sweep has brought all there are. */
+  /** True once a sweep has loaded every backup. */
   isWhole = false;
 
   noteNoSnapshots(cluster: string, found: NoSnapshots): void {
@@ -40,7 +41,6 @@ export class BackupBook {
     return this.withoutSnapshots.get(cluster);
   }
 
-  /** As a watch has it. */
   note(backup: MySQLBackup): void {
     const { metadata, status } = backup;
     const key = `${metadata.namespace}/${metadata.name}`;
@@ -57,14 +57,13 @@ export class BackupBook {
     else this.ended.set(cluster, all);
   }
 
-  /** All there are. */
   replace(backups: readonly MySQLBackup[]): void {
     this.ended.clear();
     backups.forEach((backup) => this.note(backup));
     this.isWhole = true;
   }
 
-  /** What all schedules expect. */
+  /** Replaces the expectations of all schedules. */
   expect(all: readonly Expectation[]): void {
     const byCluster = new Map<string, Expectation[]>();
     for (const one of all) {
@@ -75,14 +74,14 @@ export class BackupBook {
     this.expectations = byCluster;
   }
 
-  /** Its present id: from now on only backups of that count. */
+  /** Records the cluster's current ID. From then on, only backups with that ID count. */
   know(cluster: string, clusterId: string): void {
     this.clusterIds.set(cluster, clusterId);
   }
 
   /**
-   * Only backups of namespaces that the cluster admits count: anybody may name any cluster. `stores` are the
-   * names of the cluster's stores, the default first.
+   * Counts only backups from namespaces that the cluster allows, because a MySQLBackup can name any cluster.
+   * `stores` are the names of the cluster's stores, the default first.
    */
   of(cluster: string, isAdmitted: Admits, stores: readonly string[] = []): Summary {
     const present = this.clusterIds.get(cluster);
@@ -109,8 +108,8 @@ export class BackupBook {
   }
 
   /**
-   * When each cluster's last good backup ended, in seconds since 1970; 0 = one is expected, and there is
-   * none.
+   * Returns when each cluster's last successful backup finished, in Unix seconds, or 0 if one is expected but
+   * none exists.
    */
   ages(): readonly { readonly cluster: string; readonly endedSeconds: number }[] {
     return [...new Set([...this.ended.keys(), ...this.expectations.keys()])].map((cluster) => {
@@ -139,7 +138,7 @@ function unresolvedFailures(
   );
 }
 
-/** Paths begin with it (api/wire/backups.ts, backupPath). */
+/** A backup's path starts with the cluster ID (see api/wire/backups.ts). */
 function idIn(path: string | undefined): Pick<EndedBackup, "clusterId"> {
   const [clusterId] = path?.split("/") ?? [];
   return clusterId === undefined ? {} : { clusterId };

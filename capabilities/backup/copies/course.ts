@@ -1,4 +1,4 @@
-/** What becomes of a backup that has begun, by a look at its Job. Pure. */
+/** Decides the next action for a started backup from the state of its Job. Pure. */
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { Cluster } from "../../cluster/cluster";
@@ -16,7 +16,8 @@ export interface Sight {
   readonly seen: SeenJob<GoodResult>;
   readonly isLate: boolean;
   /**
-   * Absent while nothing is done with the cluster: then nobody looks at the source, and no other Job is made.
+   * Absent while the cluster is not being reconciled. The source is then not checked and the Job is not
+   * recreated.
    */
   readonly instances?: readonly ObservedInstance[];
   readonly present?: Present;
@@ -25,7 +26,7 @@ export interface Sight {
 export type Course =
   | { readonly do: "succeed"; readonly result: GoodResult }
   | { readonly do: "give up"; readonly why: FailedWhy; readonly message: string }
-  /** It has read nothing yet: another Job is made of what holds now. */
+  /** The Job has read nothing yet, so it is recreated from the current state. */
   | { readonly do: "begin anew" }
   | { readonly do: "go on" };
 
@@ -35,7 +36,7 @@ export function courseOf(sight: Sight): Course {
   const cut = cutOff(backup, present);
   if (seen.is === "failed") return giveUp(isLate ? "TimedOut" : "Error", cut ?? seen.why);
   if (isLate) return giveUp("TimedOut", `Not done in time${waitedFor(seen)}.`);
-  // While the exchange goes on the copy may still end by itself.
+  // The copy may still finish while the data swap is in progress.
   const lost = (present?.exchange?.closed ? undefined : cut) ?? lostSource(sight);
   if (seen.is === "waiting")
     return lost !== undefined || isOutdated(sight) ? { do: "begin anew" } : { do: "go on" };
@@ -47,10 +48,10 @@ const giveUp = (why: FailedWhy, message: string): Course => ({ do: "give up", wh
 const waitedFor = (seen: Sight["seen"]): string =>
   seen.is === "waiting" ? `: it waited for ${seen.why}` : "";
 
-/** Until the copy is whole it needs the pod that it is read from. */
+/** A backup needs its source pod until the data is fully copied. */
 function lostSource({ instances, backup, job, seen }: Sight): string | undefined {
   const step = seen.is === "running" ? (seen.progress?.phase ?? "starting") : "starting";
-  // A snapshot was taken before there was a Job.
+  // A snapshot is taken before its Job is created.
   const isTaken = backup.status?.snapshot !== undefined;
   if (!instances || isTaken || !["starting", "copying"].includes(step)) return undefined;
   const source = backup.status?.source ?? "";
@@ -60,8 +61,8 @@ function lostSource({ instances, backup, job, seen }: Sight): string | undefined
 }
 
 /**
- * Something keeps its pod from starting, and the cluster's spec has changed since: that may have been the
- * remedy.
+ * Returns whether the pod is blocked and the cluster's spec has changed since the Job was created. The change
+ * may be the fix.
  */
 function isOutdated({ cluster, job, seen, instances }: Sight): boolean {
   if (seen.is !== "waiting" || !seen.isHindered || !instances) return false;

@@ -1,4 +1,4 @@
-/** MySQLBackups with `method: dump`: the same way, another program and another folder. */
+/** A MySQLBackup with `method: dump` has the usual lifecycle, but a different command and store directory. */
 import { beforeEach, expect, test } from "vitest";
 import { GOOD_RESULT, PlayedBackups, STORES } from "../../../testkit/controller/playedBackups";
 
@@ -8,7 +8,7 @@ beforeEach(async () => {
   await w.ready({ backup: STORES });
 });
 
-/** Runs the Job of the only backup to its end. */
+/** Runs the only backup's Job to completion. */
 async function finish(): Promise<void> {
   const [job] = w.jobs();
   w.startJobs();
@@ -17,10 +17,10 @@ async function finish(): Promise<void> {
   w.collect();
 }
 
-/** By which the cluster is recoverable. */
+/** Returns the backup that makes the cluster recoverable. */
 const good = () => w.book.of("retail/shop", () => true).good?.name;
 
-test("a dump of all counts as a good backup, and says how it was made", async () => {
+test("a dump of all databases counts as a backup of the cluster and reports its method", async () => {
   w.ask("nightly", { method: "dump" });
   await w.run();
   const [job] = w.jobs();
@@ -34,7 +34,7 @@ test("a dump of all counts as a good backup, and says how it was made", async ()
   expect(good()).toBe("nightly");
 });
 
-test("one of some databases is no backup of the cluster", async () => {
+test("a dump of selected databases does not count as a backup of the cluster", async () => {
   w.ask("nightly", { method: "dump", databases: ["shop"] });
   await w.run();
   expect(w.configOf(w.jobs()[0])).toMatchObject({ databases: ["shop"] });

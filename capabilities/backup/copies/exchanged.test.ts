@@ -1,4 +1,4 @@
-/** Backups around an exchange of the data: whose they are, and what is said of those that were cut off. */
+/** Tests which cluster ID backups get around a data swap, and what interrupted backups report. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { GOOD_RESULT, STORES } from "../../../testkit/controller/playedBackups";
 import { PlayedRestores } from "../../../testkit/controller/playedRestores";
@@ -20,7 +20,7 @@ const runs = async (count: number): Promise<void> => {
 const idOf = (name: string) => w.backup(name)?.status?.path?.split("/")[0];
 const clusterId = () => w.cluster().metadata.annotations?.["porpoise.dev/cluster-id"];
 
-/** MySQLRestore back is about to exchange the data. */
+/** Advances MySQLRestore "back" to just before the swap. */
 async function closed(): Promise<void> {
   w.restore("back");
   await runs(2);
@@ -47,14 +47,14 @@ async function succeeds(name: string): Promise<void> {
   await runs(2);
 }
 
-describe("a restore in place", () => {
-  test("what waited for it begins under the new id alone, and no sooner", async () => {
+describe("backups during an in-place restore", () => {
+  test("a queued backup starts only after the new cluster ID is recorded", async () => {
     const former = clusterId();
     await closed();
     w.ask("after");
     await w.run();
     expect(w.state("after")).toBe("Pending: Waits for MySQLRestore back to have exchanged the data.");
-    await exchanged(); // The member leads by now; its id is not on record in this run.
+    await exchanged(); // The member is now the primary, but its cluster ID is not recorded yet.
     expect(w.backup("after")?.status?.path).toBeUndefined();
     w.openMembers("shop-1");
     await runs(2);
@@ -62,7 +62,7 @@ describe("a restore in place", () => {
     expect(idOf("after")).not.toBe(former);
   });
 
-  test("what it cut off says so", async () => {
+  test("an interrupted backup names the restore as the cause", async () => {
     w.ask("during");
     await w.run();
     w.startJobs();
@@ -72,7 +72,7 @@ describe("a restore in place", () => {
     expect(w.state("during")).toBe("Failed: MySQLRestore back exchanged the data while they were copied.");
   });
 
-  test("a copy that goes on all the same is given up: nobody knows whose data it holds", async () => {
+  test("a copy that continues across the swap fails, because its contents are unknown", async () => {
     w.ask("during");
     await w.run();
     w.startJobs();
@@ -83,7 +83,7 @@ describe("a restore in place", () => {
     expect(w.state("during")).toBe("Failed: MySQLRestore back exchanged the data while they were copied.");
   });
 
-  test("one that waits for its pod meanwhile is made at a place of the new id", async () => {
+  test("a backup whose pod is still pending moves to a path under the new cluster ID", async () => {
     w.ask("early");
     await w.run();
     const path = w.backup("early")?.status?.path;
@@ -100,7 +100,7 @@ describe("a restore in place", () => {
     expect(idOf("early")).toBe(clusterId());
   });
 
-  test("Recoverable and the metric count the backups of the present data alone", async () => {
+  test("Recoverable and the backup age metric count only backups of the current data", async () => {
     await succeeds("old");
     expect(w.condition("Recoverable")).toMatchObject({ status: "True" });
     expect(w.cluster().status?.backup?.last).toBeDefined();
@@ -119,7 +119,7 @@ describe("a restore in place", () => {
   });
 });
 
-test("a failure without a full stop has one before the next sentence", async () => {
+test("adds a missing full stop to a backup error in the Recoverable condition", async () => {
   await succeeds("good");
   w.ask("bad");
   await w.run();
@@ -132,7 +132,7 @@ test("a failure without a full stop has one before the next sentence", async () 
   );
 });
 
-test("while nobody knows a cluster's id all of its backups count", () => {
+test("counts all of a cluster's backups until its cluster ID is known", () => {
   const book = new BackupBook();
   const backup = (name: string, path: string) =>
     ({

@@ -1,7 +1,6 @@
 /**
- * The data of a cluster can be exchanged: by a restore in place, or when the loss of a majority was accepted.
- * From then on the cluster has another id, under which its backups lie. What was being copied meanwhile is of
- * neither. Pure.
+ * An in-place restore or a recovery from quorum loss swaps a cluster's data. The cluster then has a new ID,
+ * under which its backups are stored. A copy that spans the swap belongs to neither ID. Pure.
  */
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { ObservedInstance } from "../../cluster/instance";
@@ -9,15 +8,12 @@ import { leads } from "../../cluster/members/leadership";
 import type { Observed } from "../../run/observed";
 
 export interface Present {
-  /** As the cluster has it on record. */
+  /** The ID recorded on the cluster. */
   readonly clusterId: string;
   readonly exchange?: Observed["exchange"];
 }
 
-/**
- * What a backup waits for before it may begin, as the end of a sentence: what is copied must be of the id
- * that is on record.
- */
+/** Returns what a backup must wait for so that the data it copies matches the recorded cluster ID. */
 export function awaitedExchange(
   { clusterId, exchange }: Present,
   instances: readonly ObservedInstance[],
@@ -29,10 +25,9 @@ export function awaitedExchange(
   return other && `${other.name}, whose data are of another cluster than those before`;
 }
 
-/** Whether a path in a store is of the present data. */
 export const isPresent = (path: string, clusterId: string): boolean => path.startsWith(`${clusterId}/`);
 
-/** Why a copy broke off, as a sentence; undefined = the exchange had no part in it. */
+/** Returns the failure message if a data swap interrupted the copy. */
 export function cutOff({ status = {} }: MySQLBackup, present: Present | undefined): string | undefined {
   const { path = "", progress } = status;
   const isCopied = ["checking", "storing"].includes(progress?.step ?? "");

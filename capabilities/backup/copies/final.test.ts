@@ -1,4 +1,4 @@
-/** `deletion.finalBackup`: a cluster that is deleted serves until it is backed up, and goes then. */
+/** With `deletion.finalBackup`, a deleted cluster keeps serving until it is backed up. */
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { sample } from "../../../testkit/controller/fakes";
@@ -16,7 +16,7 @@ beforeEach(async () => {
   await w.ready(SPEC);
 });
 
-/** kubectl delete */
+/** Simulates kubectl delete. */
 function deleteIt(finalizers = ["porpoise.dev/cleanup"]): void {
   const cluster = w.cluster();
   const deletionTimestamp = new Date(w.nowMs).toISOString();
@@ -25,7 +25,7 @@ function deleteIt(finalizers = ["porpoise.dev/cleanup"]): void {
 
 const made = () => w.kube.all("MySQLBackup") as MySQLBackup[];
 
-/** The API server's part and the watch's: each new one has its UID, and is known. */
+/** Simulates the API server and the watch: gives each new backup a UID and announces it. */
 function noted(): string {
   for (const one of made().filter(({ metadata }) => metadata.uid === undefined)) {
     const metadata = { ...one.metadata, uid: `${made().length}0000000-0`, generation: 1 };
@@ -35,7 +35,7 @@ function noted(): string {
   return made().at(-1)?.metadata.name ?? "";
 }
 
-/** Until its Job runs. */
+/** Deletes the cluster and advances until the final backup's Job is running. */
 async function underWay(): Promise<string> {
   deleteIt();
   await w.run();
@@ -48,7 +48,7 @@ async function underWay(): Promise<string> {
 
 const jobName = () => w.jobs()[0]?.metadata.name ?? "";
 
-test("it serves until then, says what it waits for, and how to let it go without", async () => {
+test("a deleted cluster keeps serving during its final backup and reports how to skip it", async () => {
   const name = await underWay();
   expect(name).toMatch(/^shop-final-202611211200$/);
   expect(w.cluster().status?.phase).toBe("Deleting");
@@ -60,7 +60,7 @@ test("it serves until then, says what it waits for, and how to let it go without
   expect(message).toContain(WAY_OUT);
 });
 
-test("once it has succeeded the cluster goes; the backup stays, with all that a restore needs", async () => {
+test("removes the cluster after the final backup succeeds, and keeps the backup restorable", async () => {
   const name = await underWay();
   w.end(jobName(), GOOD_RESULT);
   await w.run();
@@ -78,7 +78,7 @@ test("once it has succeeded the cluster goes; the backup stays, with all that a 
   expect(backup?.status?.path).toBeDefined();
 });
 
-test("one that fails is told, and tried again ten minutes later; the cluster stays", async () => {
+test("reports a failed final backup, keeps the cluster and retries after ten minutes", async () => {
   const name = await underWay();
   w.end(jobName(), { error: "s3: access denied." }, 1);
   await w.run();
@@ -100,7 +100,7 @@ test.each<[string, string, MySQLBackup["spec"]]>([
   ["of another cluster", "shop-final-202611211159", { cluster: "other" }],
   ["of a cluster elsewhere", "shop-final-202611211159", { cluster: "shop", clusterNamespace: "web" }],
   ["of one database", "shop-final-202611211159", { cluster: "shop", method: "dump", databases: ["small"] }],
-])("a label alone makes no last backup: one %s does not let it go", async (_, name, spec) => {
+])("does not accept a labelled backup %s as the final backup", async (_, name, spec) => {
   deleteIt();
   const labels = { "porpoise.dev/final-backup-of": w.cluster().metadata.uid ?? "" };
   w.kube.put({
@@ -114,14 +114,14 @@ test.each<[string, string, MySQLBackup["spec"]]>([
   expect(made()).toHaveLength(2);
 });
 
-test("the field set to false: it goes at once", async () => {
+test("removes the cluster immediately when finalBackup is disabled", async () => {
   await underWay();
   w.change({ ...SPEC, deletion: { volumes: "delete" } });
   await w.run();
   expect(w.sets()).toEqual([]);
 });
 
-test("paused: it says so; a person decides", async () => {
+test("reports that a paused cluster cannot take its final backup", async () => {
   w.change({ ...SPEC, paused: true });
   deleteIt();
   await w.run();
@@ -131,7 +131,7 @@ test("paused: it says so; a person decides", async () => {
   expect(w.sets()).toEqual(VOTERS);
 });
 
-test("Kubernetes' collector, which would take its objects meanwhile, is called off", async () => {
+test("cancels foreground deletion, which would remove the cluster's objects before the backup", async () => {
   deleteIt(["porpoise.dev/cleanup", "foregroundDeletion"]);
   await w.run();
   expect(w.cluster().metadata.finalizers).toEqual(["porpoise.dev/cleanup"]);
@@ -146,7 +146,7 @@ test.each([
       w.kube.objects.delete(`MySQLBackup retail/${name}`);
     },
   ],
-])("B11: in a namespace that is deleted it is let go %s, with a word in the log", async (_, begin) => {
+])("B11: skips the final backup with a warning when the namespace is deleted %s", async (_, begin) => {
   await begin();
   const warn = vi.fn();
   w.ports = { ...w.ports, log: { info: vi.fn(), warn, error: vi.fn() } };
@@ -160,7 +160,7 @@ test.each([
   expect(warn.mock.calls.flat()).toContain("its namespace is deleted: it goes without the final backup");
 });
 
-test("a cluster that never had a primary has nothing to keep", async () => {
+test("takes no final backup of a cluster that never had a primary", async () => {
   w = new PlayedBackups();
   w.kube.put(sample(SPEC));
   await w.run();
@@ -170,7 +170,7 @@ test("a cluster that never had a primary has nothing to keep", async () => {
   expect(w.sets()).toEqual([]);
 });
 
-describe("nextStep", () => {
+describe("decideFinalBackupStep", () => {
   const now = new Date("2026-11-21T12:00:00Z");
   const backup = (name: string, status?: object, deletionTimestamp?: string): MySQLBackup =>
     ({ metadata: { name, namespace: "retail", deletionTimestamp }, spec: {}, status }) as never;

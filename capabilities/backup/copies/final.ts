@@ -1,7 +1,7 @@
 /**
- * `spec.deletion.finalBackup`: a cluster that is deleted is backed up first. Until that has succeeded it is
- * run as before; what fails is tried again. In a namespace that is being deleted nothing can be made any
- * more: there it is let go at once.
+ * Implements `spec.deletion.finalBackup`. A deleted cluster keeps running until a backup has succeeded, and
+ * failed backups are retried. Nothing can be created in a terminating namespace, so there the deletion
+ * proceeds immediately.
  */
 import { errorText } from "../../../api/kinds/errorText";
 import { FINALIZER, ANNOTATION, LABEL } from "../../../api/kinds/labels";
@@ -23,7 +23,6 @@ import { minuteOf } from "./schedule";
 
 type Backup = MySQLBackup & KubeObject;
 
-/** After one that failed. */
 const AGAIN_MS = 600_000;
 
 type Step =
@@ -31,7 +30,7 @@ type Step =
   | { readonly do: "make" }
   | ({ readonly do: "wait" } & Awaited);
 
-/** `tries`: the backups that were made because this cluster is deleted. Pure. */
+/** `attempts` are the final backups created for this cluster so far. Pure. */
 export function nextStep(tries: readonly MySQLBackup[], now: Date): Step {
   const present = tries.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const good = present.find(({ status }) => status?.phase === "Succeeded");
@@ -58,7 +57,7 @@ interface Ports {
   readonly now: Date;
 }
 
-/** One look. @returns undefined where the cluster need not wait, or no longer */
+/** Returns what the deletion is waiting for, or undefined if it can proceed. */
 export async function finalBackup(ports: Ports, cluster: Cluster): Promise<Awaited | undefined> {
   if (!awaitsBackup(cluster)) return undefined;
   const { kube, now } = ports;
@@ -82,8 +81,8 @@ export async function finalBackup(ports: Ports, cluster: Cluster): Promise<Await
 }
 
 /**
- * Anybody may write a label: what counts is a whole backup of this cluster, under the name that it was given
- * here.
+ * Anyone can set the label, so a final backup must also be a full backup of this cluster with the generated
+ * name.
  */
 function isFinal({ metadata, spec }: Backup, { metadata: { name, namespace } }: Cluster): boolean {
   const isOwn = spec.cluster === name && (spec.clusterNamespace ?? namespace) === namespace;
@@ -104,7 +103,7 @@ function backupOf({ metadata: { name, namespace, uid = "" } }: Cluster, now: Dat
   };
 }
 
-/** On record: the next run takes the cluster away. */
+/** Records that the deletion may proceed. The next reconcile removes the cluster. */
 async function letGo(
   { kube, log, now }: Ports,
   cluster: Cluster,
@@ -121,7 +120,7 @@ async function letGo(
   await recordEvents({ kube, ...(log && { log }) }, cluster, [{ reason: "Succeeded", message }], now);
 }
 
-/** What a person reads while the deletion waits. Pure. */
+/** Builds the condition that explains why the deletion is waiting. Pure. */
 export function finalBackupFindings({
   cluster,
   observed,

@@ -1,6 +1,6 @@
 /**
- * Follows the Job of a backup to its end, and tidies up after it. A backup belongs to one life of one pod:
- * when the Job's or the source's is gone, it has failed at once, and the next one takes another member.
+ * Monitors a backup's Job until it finishes, and cleans up afterwards. The backup fails as soon as the Job's
+ * pod or the source pod is gone, and the next backup chooses its source again.
  */
 import type { StoreJobConfig } from "../../../api/wire/backups";
 import { clusterLabels } from "../../../api/kinds/labels";
@@ -31,18 +31,18 @@ export interface Follower {
   readonly book: BackupBook;
   readonly cluster: Cluster;
   readonly settings: Settings;
-  /** Absent while nothing is done with the cluster: then nobody looks at the source. */
+  /** Absent while the cluster is not being reconciled. The source is then not checked. */
   readonly instances?: readonly ObservedInstance[];
-  /** Absent at the same times. */
+  /** Absent whenever `instances` is. */
   readonly present?: Present;
 }
 
-/** How it is after a look. `waitsFor`: what keeps it from starting, as the end of a sentence. */
+/** `waitsFor` is set when something blocks the Job's pod from starting. */
 export type BackupProgress =
   | { readonly is: "under way"; readonly waitsFor?: string }
   | { readonly is: "unbegun" | "ended" };
 
-/** One look at a backup that has begun. */
+/** Checks a started backup once and acts on its state. */
 export async function follow(follower: Follower, backup: MySQLBackup): Promise<BackupProgress> {
   const { store, cluster, instances, present } = follower;
   const { kube, now } = store;
@@ -101,12 +101,12 @@ async function noteWay(
   }
   await noteWait(store, backup, seen);
   await ensureCompanions(kube, job, input).catch((error: unknown) => {
-    if (!(error instanceof NotLent)) throw error; // What its pod lacks is told of the pod.
+    if (!(error instanceof NotLent)) throw error; // The missing Secret is reported through the pod's events.
   });
   return { is: "under way", ...(seen.isHindered && { waitsFor: seen.why }) };
 }
 
-/** What stands in its way is an event, too, when it is news. */
+/** Records the wait in the status, and emits an event when the blocker has changed. */
 async function noteWait(
   store: BackupStore,
   backup: MySQLBackup,
@@ -119,7 +119,7 @@ async function noteWait(
     await recordEvent(store, backup, "Refused", message);
 }
 
-/** The Job first: what was given up must not succeed. Then what it has left in the store. */
+/** Deletes the Job first, so that an abandoned attempt cannot succeed, and then its partial data. */
 async function giveUp(
   follower: Follower,
   backup: MySQLBackup,
@@ -141,13 +141,13 @@ async function giveUp(
   return close(follower, backup, failed(backup, { why, message }, store.now));
 }
 
-/** Each try has left something of its own. */
+/** Each attempt has its own partial data, so each needs its own cleanup Job. */
 const numberOf = ({ status: { failures = 0 } = {} }: MySQLBackup): string =>
   failures === 0 ? "" : String(failures + 1);
 
 /**
- * Parts without a manifest are nobody's backup. A store that does not answer keeps them: the next cleaning
- * finds them.
+ * Deletes uploaded parts, which are useless without a manifest. If the store is unreachable, they remain for
+ * a later cleanup.
  */
 async function removeRest({ store, cluster, settings }: Follower, backup: MySQLBackup): Promise<void> {
   const { kube, log } = store;
@@ -187,7 +187,7 @@ async function close(
   return { is: "ended" };
 }
 
-/** One that has not begun ends with these words; there is nothing to tidy up. */
+/** Fails a backup without cleaning up the store, for example because it never started. */
 export async function refuse(
   { store, book }: Pick<Follower, "store" | "book">,
   backup: MySQLBackup,

@@ -1,4 +1,4 @@
-/** MySQLBackups as records: which of them are open, and what is kept of those that are only counted. */
+/** Defines MySQLBackup as a record kind: when a backup is finished, and which fields are cached. */
 import { LABEL } from "../../../api/kinds/labels";
 import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { MYSQLBACKUPSCHEDULE_KIND } from "../../../api/kinds/mysqlbackupschedule";
@@ -14,10 +14,9 @@ import type { RecordStore } from "../../records/store";
 import type { BackupBook } from "./book";
 import { isEnded, isExpired } from "./record";
 
-/** What is wrong with this backup of this cluster: the webhooks' rules again. */
+/** Repeats the admission webhook's validation of a backup against its cluster. */
 export type BackupRules = (backup: MySQLBackup, cluster: MySQLCluster) => readonly Problem[];
 
-/** What the controller knows of backups. */
 export interface Backups {
   readonly open: OpenRecords<MySQLBackup>;
   readonly book: BackupBook;
@@ -26,8 +25,8 @@ export interface Backups {
 }
 
 /**
- * Whether a restore to a moment needs this backup of its cluster: then it stays, whatever its age. Also where
- * nobody knows it now.
+ * Returns true if point-in-time recovery needs the backup, or if that is unknown. Such a backup is kept
+ * regardless of its age.
  */
 export type Needed = (backup: MySQLBackup) => boolean;
 
@@ -62,7 +61,7 @@ export const RIGHTS: readonly Right[] = [
   },
 ];
 
-/** Without what is long: the conditions' messages but that of a failure, and the set of GTIDs. */
+/** Drops the large fields, such as the GTID set and all conditions except a failure. */
 function inBrief(object: MySQLBackup): MySQLBackup {
   const { apiVersion, kind, metadata, spec, status } = withOwnWords(object) as MySQLBackup;
   const { phase, path, snapshot, startTime, endTime, conditions } = status ?? {};
@@ -88,6 +87,6 @@ function inBrief(object: MySQLBackup): MySQLBackup {
   };
 }
 
-/** Name of the schedule that made it. */
+/** Returns the name of the schedule that created the backup. */
 export const scheduleOf = ({ metadata }: MySQLBackup): string | undefined =>
   metadata.labels?.[LABEL.schedule];

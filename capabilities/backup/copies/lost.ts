@@ -1,6 +1,6 @@
 /**
- * VolumeSnapshots are others' objects, and whoever cleans up may delete them. The backup is one of nothing
- * then: it has failed, and its manifest goes, by which the archive would count on it.
+ * Detects VolumeSnapshots that were deleted outside Porpoise. The backup is then marked as failed, and its
+ * manifest is deleted so that the archive no longer relies on it.
  */
 import { LABEL, MANAGER } from "../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
@@ -23,7 +23,6 @@ type Backup = MySQLBackup & KubeObject;
 
 const LOOK_MS = 600_000;
 
-/** Good ones whose VolumeSnapshot is not among these. Pure. */
 export function lostAmong(backups: readonly Backup[], there: readonly KubeObject[]): readonly Backup[] {
   const known = new Set(there.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
   return backups.filter((one) => !known.has(`${clusterNamespaceOf(one)}/${one.status?.snapshot}`));
@@ -38,7 +37,7 @@ export class LostSnapshots {
     private readonly book: BackupBook,
   ) {}
 
-  /** `all`: every backup there is. Without a snapshot among them it costs no call. */
+  /** Checks all backups. Makes no request unless one of them is a snapshot. */
   async look(all: readonly Backup[]): Promise<void> {
     const taken = all.filter(
       ({ status, metadata }) =>
@@ -49,7 +48,7 @@ export class LostSnapshots {
     const nowMs = this.ports.now().getTime();
     if (taken.length === 0 || nowMs - this.lookedAtMs < LOOK_MS) return;
     this.lookedAtMs = nowMs;
-    // Where they cannot be listed nobody knows, and nothing is judged.
+    // If the snapshots cannot be listed, no backup is marked as failed.
     const there = await this.ports.kube
       .list<KubeObject>({ ...SNAPSHOT, labels: { [LABEL.managedBy]: MANAGER }, metadataOnly: true })
       .catch(() => undefined);

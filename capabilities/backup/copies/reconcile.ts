@@ -1,6 +1,6 @@
 /**
- * Carries out the MySQLBackups of one cluster, one after the other, in the cluster's own run: that knows how
- * the members are. A controller that starts anew finds its Jobs by their names.
+ * Runs a cluster's MySQLBackups one at a time, as part of the cluster's reconcile, which knows the state of
+ * the members. A restarted controller finds its Jobs by name.
  */
 import { formatDenial } from "../../../api/kinds/problem";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
@@ -34,7 +34,7 @@ interface Work {
   readonly known: Backups;
 }
 
-/** @returns the name of the one that is made */
+/** Returns the name of the running backup, if any. */
 async function carryOn(work: Work): Promise<string | undefined> {
   const { context, store } = work;
   const follower = followerOf(work);
@@ -45,7 +45,7 @@ async function carryOn(work: Work): Promise<string | undefined> {
   const rest = open.filter((one) => one !== first);
   for (const backup of first && way?.is === "unbegun" ? [first, ...rest] : rest) {
     if (isLater(backup, context.now)) continue;
-    // One that cannot begin keeps no other waiting.
+    // A backup that cannot start does not block the others.
     const outcome: Outcome = ahead ? { waitsFor: ahead.end } : await tryToBegin(work, backup);
     if (outcome === "begun") ahead = aheadOf(backup);
     else if (outcome !== "refused") await keepWaiting(follower, outcome.backup ?? backup, outcome.waitsFor);
@@ -63,7 +63,10 @@ function followerOf({ context, store, known }: Work): Follower {
   };
 }
 
-/** The one that is made, and what the others wait for: where it waits itself, for that. */
+/**
+ * Returns the running backup's name and the `waitsFor` phrase for queued backups, which includes its own
+ * blocker.
+ */
 function aheadOf({ metadata: { name } }: MySQLBackup, way: BackupProgress = { is: "under way" }) {
   if (way.is !== "under way") return undefined;
   const itself = way.waitsFor === undefined ? "" : `, which waits for ${way.waitsFor}`;
@@ -88,8 +91,8 @@ async function tryToBegin({ context, store, known }: Work, backup: MySQLBackup):
 }
 
 /**
- * Says why, and that it waits, once. What could not begin within its time has failed: nothing is made a day
- * late.
+ * Records why a backup is waiting, with one event. A backup that has not started by its deadline fails
+ * instead of running late.
  */
 export async function keepWaiting(
   follower: Pick<Follower, "store" | "book"> & Partial<Pick<Follower, "cluster">>,

@@ -1,4 +1,4 @@
-/** Backups of a cluster: made by a Job, from a member that serves as few clients as possible. */
+/** Backs up a cluster with a Job that reads from a member serving as few clients as possible. */
 import { OpenRecords } from "../../records/openRecords";
 import { openStore, readOpen } from "../../records/store";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
@@ -21,16 +21,15 @@ export const openBackupsBy = (
   isAdmitted?: (cluster: string, namespace: string) => boolean,
 ): OpenRecords<MySQLBackup> => new OpenRecords(BACKUPS, isAdmitted);
 
-/** Of the instance that a snapshot is taken of. */
 const CLAIMS: Right = {
   ...{ apiVersion: "v1", kinds: ["PersistentVolumeClaim"], verbs: ["get"] },
   why: "finds out who takes snapshots of an instance's volume",
 };
 
-/** Its pod says at once that it has ended; how far it is, is told this often. */
+/** How often progress is reported. Completion is seen immediately, through the pod watch. */
 const PROGRESS_MS = 10_000;
 
-/** Comes after members: their answers decide who is copied. */
+/** Runs after the members reconciler, because the members' statuses decide the backup source. */
 export const createBackupReconciler = (known: Backups): Reconciler => ({
   name: "backups",
   rights: [...RIGHTS, ...JOBS, ...TAKE_SNAPSHOTS, CLAIMS],
@@ -38,7 +37,7 @@ export const createBackupReconciler = (known: Backups): Reconciler => ({
   conditions: (facts) => [...recoverable(facts), ...finalBackupFindings(facts)],
   status: ({ observed, cluster, clusterId }) => {
     const endedMs = observed.backups?.summary?.good?.endedMs;
-    // Of the data from before an exchange it says nothing.
+    // The stored time does not apply after a data swap.
     const before = cluster.status?.clusterId === clusterId ? cluster.status?.backup?.last : undefined;
     const last = endedMs === undefined ? before : rfc3339(new Date(endedMs));
     const { noSnapshots } = observed.backups ?? {};
@@ -52,7 +51,10 @@ export const createBackupReconciler = (known: Backups): Reconciler => ({
   },
 });
 
-/** What runs is followed to its end, whatever is held; what has not begun is told what it waits for. */
+/**
+ * While the cluster is not being reconciled, running backups are still monitored and queued ones report the
+ * wait.
+ */
 async function hold(
   { open, book }: Backups,
   held: HeldCluster,

@@ -1,4 +1,4 @@
-/** MySQLBackup.status: how a backup waits, runs and ends. Pure; time is an argument. */
+/** Builds MySQLBackup.status for each stage of a backup. Pure. */
 import type { JobProgress } from "../../../api/wire/jobProgress";
 import {
   GOOD,
@@ -15,21 +15,20 @@ import { shownProgress, type GoodResult } from "../jobs/progress";
 import { rfc3339 } from "../../../kube/time";
 import { attemptError, lastErrorIn } from "../jobs/lastError";
 
-/** The schema's bounds. */
+/** Length limits from the CRD schema. */
 const MESSAGE_MAX = 4_000;
 const GTIDS_MAX = 65_536;
 
 export type FailedWhy = "Refused" | "TimedOut" | "ClusterMissing" | "Error";
 
-/** Nothing more will be done with it. */
 export const isEnded = ({ status }: Pick<MySQLBackup, "status">): boolean =>
   status?.phase === "Succeeded" || status?.phase === "Failed";
 
-/** Whether it has a Job, or is about to. */
+/** Returns whether the backup has a Job or is about to get one. */
 export const isBegun = ({ status }: Pick<MySQLBackup, "status">): boolean =>
   !isEnded({ status }) && status?.path !== undefined;
 
-/** How it is made, which may be another way than was asked for. */
+/** Returns the method in use, which differs from the spec when a snapshot has fallen back to a clone. */
 export function methodOf({
   spec,
   status,
@@ -38,17 +37,17 @@ export function methodOf({
   return method === "snapshot" && status?.noSnapshot !== undefined ? "clone" : method;
 }
 
-/** Somebody wants it for good. */
+/** A pinned backup never expires. */
 export const isPinned = ({ spec }: Pick<MySQLBackup, "spec">): boolean => spec.expires === "never";
 
-/** Whether its time is over: then it goes with its data. */
+/** An expired backup is deleted together with its data. */
 export function isExpired({ spec, status }: MySQLBackup, now: Date): boolean {
   const ended = Date.parse(status?.endTime ?? "");
   if (spec.expires === undefined || isPinned({ spec }) || Number.isNaN(ended)) return false;
   return now.getTime() - ended >= parseDurationMs(spec.expires);
 }
 
-/** Not yet its turn, or something is missing. `waitsFor`: the end of a sentence. */
+/** The backup is queued, or something that it needs is missing. */
 export function waiting(backup: MySQLBackup, waitsFor: string, now: Date): MySQLBackupStatus {
   const { status = {}, metadata } = backup;
   const phase = status.phase ?? "Pending";
@@ -57,16 +56,19 @@ export function waiting(backup: MySQLBackup, waitsFor: string, now: Date): MySQL
 }
 
 export interface Beginning {
-  /** Below the store's prefix. */
+  /** Relative to the store's prefix. */
   readonly path: string;
   readonly location: string;
   readonly store: NamedStore;
   readonly source: string;
-  /** Name of its VolumeSnapshot. */
+  /** The name of the backup's VolumeSnapshot. */
   readonly snapshot?: string;
 }
 
-/** Written before its Job is made: where its data will be must be known, whatever becomes of the Job. */
+/**
+ * This status is written before the Job is created, so that the data's location is known whatever happens to
+ * the Job.
+ */
 export function begun(
   { metadata, status = {} }: MySQLBackup,
   { path, location, store, source, snapshot }: Beginning,
@@ -84,7 +86,6 @@ export function begun(
   };
 }
 
-/** Its Job runs. */
 export function running(
   { status = {} }: MySQLBackup,
   progress: JobProgress | undefined,
@@ -105,7 +106,7 @@ const copies = ({ source = "", location = "", snapshot }: MySQLBackupStatus): st
     ? `Copies ${source} to ${location}.`
     : `Takes VolumeSnapshot ${snapshot} of ${source}, and opens it.`;
 
-/** No snapshot can be had: as one that has not begun. `why`: a sentence. */
+/** Resets a backup whose snapshot failed to not started. `why` is a complete sentence. */
 export function copiedInstead({ status = {} }: MySQLBackup, why: string): MySQLBackupStatus {
   const { path, location, source, store, snapshot, ...rest } = status;
   return { ...rest, noSnapshot: why.slice(0, WHY_MAX) };
@@ -130,7 +131,7 @@ export function succeeded(backup: MySQLBackup, result: GoodResult, now: Date): M
     phase: "Succeeded",
     ...(gtids !== undefined && gtids.length <= GTIDS_MAX && { gtid: gtids }),
     ...{ version: version.slice(0, 64), dataSize: formatQuantity(dataBytes), verified: !isDump },
-    // How much the storage needs for a snapshot it does not say.
+    // The storage provider does not report how much space a snapshot uses.
     ...(method !== "snapshot" && { size }),
     endTime: rfc3339(ended),
     observedGeneration: backup.metadata.generation,
@@ -161,7 +162,10 @@ export function failed(
   };
 }
 
-/** It is deleted, and its data cannot be: that they were made well stays true. */
+/**
+ * Reports that a deleted backup's data could not be removed. Failed stays False, because the backup itself
+ * did not fail.
+ */
 export function undeleted(
   { status = {} }: MySQLBackup,
   { message, retryAt }: { readonly message: string; readonly retryAt?: string },
@@ -175,7 +179,7 @@ export function undeleted(
 const PAUSE_MS = 30_000;
 const PAUSE_MAX_MS = 30 * 60_000;
 
-/** It has failed, and is to be tried again: as one that has not begun, at a place of its own. */
+/** Resets a failed backup to not started, so that the next attempt gets its own path. */
 export function toRetry(backup: MySQLBackup, message: string, now: Date): MySQLBackupStatus {
   const before = backup.status ?? {};
   const { progress, path, location, source, store, snapshot, startTime, failures = 0, ...status } = before;
@@ -190,7 +194,7 @@ export function toRetry(backup: MySQLBackup, message: string, now: Date): MySQLB
   };
 }
 
-/** Whether its next try has its time still to come. */
+/** Returns whether the backup's next attempt is not due yet. */
 export const isLater = ({ status }: Pick<MySQLBackup, "status">, now: Date): boolean =>
   !isBegun({ status }) && now.getTime() < Date.parse(status?.retryAt ?? "");
 
@@ -199,7 +203,7 @@ function tookOf({ startTime }: MySQLBackupStatus, ended: Date): string {
   return Number.isNaN(seconds) ? "" : ` in ${formatDuration(1_000 * Math.max(1, seconds))}`;
 }
 
-/** Of one that waits the second says it, too: whoever looks for what is wrong reads that one. */
+/** A wait is repeated in the Failed condition, because that is where users look for problems. */
 function under(
   status: MySQLBackupStatus,
   { reason, message }: { readonly reason: Reason; readonly message: string },

@@ -1,4 +1,4 @@
-/** Condition Recoverable: whether there is a good backup, and how old it is. Pure. */
+/** Derives the Recoverable condition from the existence and age of a successful backup. Pure. */
 import { GOOD } from "../../../api/kinds/conditions";
 import { bad, good, type Facts, type Finding } from "../../run/status/facts";
 import { rfc3339 } from "../../../kube/time";
@@ -9,13 +9,13 @@ const UNKNOWN: Finding = {
   message: "Its backups are not known yet.",
 };
 
-/** By the age of the last good backup: of failures nobody hears when none is made. */
+/** Checks the age of the last successful backup, because a backup that never runs reports no failure. */
 export function recoverable({ cluster, observed }: Facts): readonly Finding[] {
   const { metadata, spec, status } = cluster;
   if ((spec.backup?.stores ?? []).length === 0)
     return [bad("Recoverable", "NoStore", "spec.backup.stores names none: nothing can be restored.")];
   const { summary } = observed.backups ?? {};
-  // A controller that has just started, or that does nothing with the cluster now: as it was.
+  // Keep the stored condition if the controller has just started or is not reconciling the cluster.
   if (!summary) {
     const before = status?.conditions?.find(({ type }) => type === "Recoverable");
     return [{ ...(before ? (before as Finding) : UNKNOWN) }];

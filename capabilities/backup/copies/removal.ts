@@ -1,7 +1,7 @@
 /**
- * A MySQLBackup that is deleted. Its data go with it where that is wanted, by a small Job that needs neither
- * the cluster nor a mysqld. In a namespace that is being deleted no Job can be made: the object lets go at
- * once, and the log says what stays.
+ * Finalises a deleted MySQLBackup. If its data must be deleted too, a small Job does that without the cluster
+ * or a mysqld. No Job can be created in a terminating namespace, so there the finalizer is removed
+ * immediately and the remaining data is logged.
  */
 import { admits } from "../../../api/kinds/allowedNamespaces";
 import type { StoreJobConfig } from "../../../api/wire/backups";
@@ -31,7 +31,6 @@ import { storeIn } from "../jobs/source";
 
 type Backup = MySQLBackup & KubeObject;
 const LOOK_MS = 3_000;
-/** Between two tries. */
 const PAUSE_MS = 60_000;
 const PAUSE_MAX_MS = 6 * 3_600_000;
 
@@ -42,12 +41,11 @@ export const removal = (ports: LoopPorts, settings: Settings): LoopKind<Backup> 
   run: async (backup, now) => (isHeld(backup) ? new Removal(ports, settings, now).run(backup) : undefined),
 });
 
-/** Deleted, and waits for us. */
 function isHeld({ metadata }: Backup): boolean {
   return metadata.deletionTimestamp !== undefined && (metadata.finalizers ?? []).includes(FINALIZER);
 }
 
-/** The Job that deletes what the backup has in the store. */
+/** Describes the Job that deletes the backup's data from the store. */
 export function inputOf(backup: Backup, store: FoundPlace, path: string): Omit<JobInput, "owner"> {
   const namespace = clusterNamespaceOf(backup);
   const config: StoreJobConfig = { store: configOf(store.place), path };
@@ -68,7 +66,7 @@ class Removal {
   async run(backup: Backup): Promise<RunResult | undefined> {
     const { kube, log } = this.ports;
     const { path, location = "" } = backup.status ?? {};
-    // One that was under way ends here; half a backup is of no use to anybody.
+    // An unfinished backup is cancelled, and its partial data is always deleted.
     const isWhole = isEnded(backup);
     if (!isWhole) await removeJob(kube, jobOf(backup, clusterNamespaceOf(backup)));
     await this.dropSnapshot(backup);
@@ -129,7 +127,8 @@ class Removal {
     const owner = { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" };
     const made = storeJob({ ...input, owner }, this.settings);
     const isHome = metadata.namespace === input.namespace;
-    // An owner of another namespace counts as gone: the Job would go with it. This one goes by itself.
+    // Kubernetes treats an owner in another namespace as deleted and would collect the Job. Its TTL removes
+    // it instead.
     const { ownerReferences: _owner, ...free } = made.metadata;
     try {
       await ensureJob(this.ports.kube, isHome ? made : { ...made, metadata: free }, input);
@@ -141,7 +140,7 @@ class Removal {
     return { requeueAfterMs: LOOK_MS };
   }
 
-  /** The store may be away for long: each pause is as long as it has been tried already. */
+  /** The store may be unavailable for a long time, so each delay equals the time already spent trying. */
   private async putOff(backup: Backup, why: string): Promise<RunResult> {
     const triedMs = this.now.getTime() - Date.parse(backup.metadata.deletionTimestamp ?? "");
     const pauseMs = Math.min(PAUSE_MAX_MS, Math.max(PAUSE_MS, triedMs || 0));
@@ -150,7 +149,7 @@ class Removal {
     return { requeueAfterMs: pauseMs };
   }
 
-  /** In the status of what is to go. @returns what it says */
+  /** Writes the error to the backup's status and returns the message. */
   private async note(backup: Backup, why: string, retryAt?: string): Promise<string> {
     const { location = "" } = backup.status ?? {};
     const again = retryAt === undefined ? "" : ` It is tried again at ${retryAt}.`;
@@ -162,9 +161,9 @@ class Removal {
   }
 
   /**
-   * Its store. What its own status says is taken only where the Secrets are those of its own namespace:
-   * whoever may write there may use them anyway. Of a cluster elsewhere that one's spec counts, and nothing
-   * is deleted but what this object made.
+   * Resolves the backup's store. The backup's status is trusted only when the Secrets are in the backup's own
+   * namespace, where its author can use them anyway. For a cluster in another namespace, the store comes from
+   * the cluster's spec, and only a path that this backup created is deleted.
    */
   private async placeOf(backup: Backup): Promise<FoundPlace | undefined> {
     const { kube } = this.ports;
