@@ -125,7 +125,7 @@ async function beginCopy({ context, store, found }: Beginning, backup: MySQLBack
     if (waitsFor === undefined) throw error;
     return { waitsFor, backup: written };
   }
-  const message = `Copies ${source.name} to ${location}.`;
+  const message = `Backing up ${source.name} to ${location}.`;
   if (backup.status?.path === undefined) await recordEvent(store, written, "Started", message);
   return "begun";
 }
@@ -144,8 +144,8 @@ async function beginSnapshot(way: Snapshotting, backup: MySQLBackup): Promise<Be
   if (stands.is === "refused") {
     const { storageClassName } = (await claimIn(context, backup.status?.source ?? ""))?.spec ?? {};
     const why = stands.ofClass
-      ? `${classText(storageClassName)} takes no snapshot of a volume in use: ${stands.why}`
-      : `No snapshot was taken: ${stands.why}`;
+      ? `${classText(storageClassName)} cannot snapshot a volume in use: ${stands.why}`
+      : `The snapshot failed: ${stands.why}`;
     if (stands.ofClass) way.remember(noSnapshots(storageClassName, now));
     return copyInstead(way, backup, why);
   }
@@ -160,7 +160,9 @@ async function askForSnapshot(way: Beginning, backup: MySQLBackup): Promise<Begu
   const { place, named, source } = way.found;
   const claim = await claimIn(context, source.name);
   if (!claim)
-    return { refusal: `spec.method: ${source.name} has no volume of its own; got snapshot. Use clone.` };
+    return {
+      refusal: `spec.method: ${source.name} has no PersistentVolumeClaim to snapshot; got snapshot. Use clone.`,
+    };
   const { storageClassName } = claim.spec ?? {};
   const known = knownRefusal(cluster.status?.backup?.noSnapshots, storageClassName, now);
   if (known !== undefined) return copyInstead(way, backup, known);
@@ -181,7 +183,7 @@ async function askForSnapshot(way: Beginning, backup: MySQLBackup): Promise<Begu
       store,
       written,
       "Started",
-      `Takes VolumeSnapshot ${snapshotOf(backup)} of ${source.name}.`,
+      `Creating VolumeSnapshot ${snapshotOf(backup)} of ${source.name}.`,
     );
   return "begun";
 }
@@ -190,7 +192,7 @@ async function copyInstead(way: Beginning, backup: MySQLBackup, why: string): Pr
   const { context, store } = way;
   await removeSnapshot(context.kube, backup, context.namespace);
   const written = await writeRecord(store, backup, copiedInstead(backup, why));
-  await recordEvent(store, written, "Refused", `${why.replace(/\.?$/, ".")} It is copied instead.`);
+  await recordEvent(store, written, "Refused", `${ensureFullStop(why)} Falling back to method clone.`);
   return beginCopy(way, written);
 }
 
@@ -252,7 +254,7 @@ async function findWay(
   const instance = instances.find(({ name }) => name === source.name);
   const ageMs = now.getTime() - Date.parse(metadata.creationTimestamp ?? "");
   if (instance && ageMs < MEASURED_MS && isMeasuring(cluster, instance))
-    return { waitsFor: `${source.name} to measure how much data there is` };
+    return { waitsFor: `${source.name} to measure its data size` };
   return { named, place, source };
 }
 

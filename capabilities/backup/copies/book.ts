@@ -147,5 +147,5 @@ function idIn(path: string | undefined): Pick<EndedBackup, "clusterId"> {
 function failureOf({ status }: MySQLBackup): { readonly failure?: string } {
   if (status?.phase !== "Failed") return {};
   const failed = status.conditions?.find(({ type }) => type === "Failed");
-  return { failure: failed?.message ?? "It says no reason." };
+  return { failure: failed?.message ?? "No error was recorded." };
 }

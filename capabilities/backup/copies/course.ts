@@ -35,7 +35,7 @@ export function courseOf(sight: Sight): Course {
   if (seen.is === "done") return { do: "succeed", result: seen.result };
   const cut = cutOff(backup, present);
   if (seen.is === "failed") return giveUp(isLate ? "TimedOut" : "Error", cut ?? seen.why);
-  if (isLate) return giveUp("TimedOut", `Not done in time${waitedFor(seen)}.`);
+  if (isLate) return giveUp("TimedOut", `The backup exceeded its deadline${waitedFor(seen)}.`);
   // The copy may still finish while the data swap is in progress.
   const lost = (present?.exchange?.closed ? undefined : cut) ?? lostSource(sight);
   if (seen.is === "waiting")
@@ -46,7 +46,7 @@ export function courseOf(sight: Sight): Course {
 const giveUp = (why: FailedWhy, message: string): Course => ({ do: "give up", why, message });
 
 const waitedFor = (seen: Sight["seen"]): string =>
-  seen.is === "waiting" ? `: it waited for ${seen.why}` : "";
+  seen.is === "waiting" ? ` while waiting for ${seen.why}` : "";
 
 /** A backup needs its source pod until the data is fully copied. */
 function lostSource({ instances, backup, job, seen }: Sight): string | undefined {
@@ -57,7 +57,7 @@ function lostSource({ instances, backup, job, seen }: Sight): string | undefined
   const source = backup.status?.source ?? "";
   const pod = instances.find(({ name }) => name === source)?.pod?.uid;
   if (pod === job.metadata.annotations?.[ANNOTATION.source]) return undefined;
-  return `The pod of ${source}, which was copied, is gone.`;
+  return `The pod of source instance ${source} was deleted during the backup.`;
 }
 
 /**

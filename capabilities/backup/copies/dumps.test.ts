@@ -30,7 +30,9 @@ test("a dump of all databases counts as a backup of the cluster and reports its 
   expect(config).not.toHaveProperty("databases");
   await finish();
   expect(w.backup("nightly")?.status).toMatchObject({ phase: "Succeeded", verified: false });
-  expect(w.state("nightly")).toMatch(/^Succeeded: Dumped from a copy that mysqld 9\.7\.4 opened: 1Gi at /);
+  expect(w.state("nightly")).toMatch(
+    /^Succeeded: Backed up 1Gi to \S+ in \w+\. Dumped with mysqld 9\.7\.4 from a clone of the data\.$/,
+  );
   expect(good()).toBe("nightly");
 });
 

@@ -53,7 +53,7 @@ describe("backups during an in-place restore", () => {
     await closed();
     w.ask("after");
     await w.run();
-    expect(w.state("after")).toBe("Pending: Waits for MySQLRestore back to have exchanged the data.");
+    expect(w.state("after")).toBe("Pending: Waits for MySQLRestore back to finish swapping the data.");
     await exchanged(); // The member is now the primary, but its cluster ID is not recorded yet.
     expect(w.backup("after")?.status?.path).toBeUndefined();
     w.openMembers("shop-1");
@@ -69,7 +69,9 @@ describe("backups during an in-place restore", () => {
     await closed();
     w.end(`during-00000001`, { error: "copying from shop-1: it went away." }, 1);
     await w.run();
-    expect(w.state("during")).toBe("Failed: MySQLRestore back exchanged the data while they were copied.");
+    expect(w.state("during")).toBe(
+      "Failed: MySQLRestore back replaced the cluster's data during the backup.",
+    );
   });
 
   test("a copy that continues across the swap fails, because its contents are unknown", async () => {
@@ -80,7 +82,9 @@ describe("backups during an in-place restore", () => {
     await exchanged();
     w.openMembers("shop-1");
     await w.run();
-    expect(w.state("during")).toBe("Failed: MySQLRestore back exchanged the data while they were copied.");
+    expect(w.state("during")).toBe(
+      "Failed: MySQLRestore back replaced the cluster's data during the backup.",
+    );
   });
 
   test("a backup whose pod is still pending moves to a path under the new cluster ID", async () => {
@@ -110,12 +114,12 @@ describe("backups during an in-place restore", () => {
     await runs(2);
     expect(w.condition("Recoverable")).toMatchObject({ status: "False", reason: "BackupOverdue" });
     expect(w.condition("Recoverable").message).toMatch(
-      /^shop has no good backup of its present data: old of .* is of those from before\. Make a MySQLBackup\.$/,
+      /^shop has no successful backup of its current data: backup old \(\S+\) was taken before the data was replaced\. Create a MySQLBackup\.$/,
     );
     expect(w.cluster().status?.backup?.last).toBeUndefined();
     expect(w.book.ages()).toEqual([{ cluster: "retail/shop", endedSeconds: 0 }]);
     await succeeds("new");
-    expect(w.condition("Recoverable").message).toMatch(/^The last good backup is new of /);
+    expect(w.condition("Recoverable").message).toMatch(/^The last successful backup is new \(/);
   });
 });
 
@@ -128,7 +132,7 @@ test("adds a missing full stop to a backup error in the Recoverable condition", 
   w.end("bad-00000002", { error: "s3: access denied" }, 1);
   await runs(2);
   expect(w.condition("Recoverable").message).toMatch(
-    /^bad: s3: access denied\. The last good backup is good/,
+    /^Backup bad failed: s3: access denied\. The last successful backup is good/,
   );
 });
 

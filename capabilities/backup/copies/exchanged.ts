@@ -18,11 +18,11 @@ export function awaitedExchange(
   { clusterId, exchange }: Present,
   instances: readonly ObservedInstance[],
 ): string | undefined {
-  if (exchange?.closed) return `MySQLRestore ${exchange.name} to have exchanged the data`;
+  if (exchange?.closed) return `MySQLRestore ${exchange.name} to finish swapping the data`;
   const other = instances.find(
     ({ member }) => member !== undefined && leads(member) && (member.clusterId ?? clusterId) !== clusterId,
   );
-  return other && `${other.name}, whose data are of another cluster than those before`;
+  return other && `the new cluster ID of primary ${other.name} to be recorded`;
 }
 
 export const isPresent = (path: string, clusterId: string): boolean => path.startsWith(`${clusterId}/`);
@@ -34,6 +34,7 @@ export function cutOff({ status = {} }: MySQLBackup, present: Present | undefine
   if (!present || isCopied) return undefined;
   const { clusterId, exchange } = present;
   if (!exchange?.closed && isPresent(path, clusterId)) return undefined;
-  const who = exchange ? `MySQLRestore ${exchange.name} exchanged the data` : "The data were exchanged";
-  return `${who} while they were copied.`;
+  return exchange
+    ? `MySQLRestore ${exchange.name} replaced the cluster's data during the backup.`
+    : "The cluster's data was replaced during the backup.";
 }

@@ -8,7 +8,7 @@ import { KubeError } from "../../../kube/port";
 import { nextStep } from "./final";
 
 const SPEC = { backup: STORES, deletion: { finalBackup: true, volumes: "delete" as const } };
-const WAY_OUT = "Set spec.deletion.finalBackup: false to let it go without.";
+const WAY_OUT = "Set spec.deletion.finalBackup: false to delete the cluster without a backup.";
 
 let w: PlayedBackups;
 beforeEach(async () => {
@@ -56,7 +56,9 @@ test("a deleted cluster keeps serving during its final backup and reports how to
   expect(w.condition("Ready").status).toBe("True");
   const { message, ...reconciling } = w.condition("Reconciling");
   expect(reconciling).toEqual({ status: "True", reason: "FinalBackup" });
-  expect(message).toMatch(`shop was deleted, and is backed up before it goes. ${name}: Copies shop-1 to s3:`);
+  expect(message).toMatch(
+    `The deletion of shop is waiting for a final backup. Backup ${name}: Backing up shop-1 to s3:`,
+  );
   expect(message).toContain(WAY_OUT);
 });
 
@@ -65,7 +67,7 @@ test("removes the cluster after the final backup succeeds, and keeps the backup 
   w.end(jobName(), GOOD_RESULT);
   await w.run();
   await w.run();
-  expect(w.events("Succeeded")).toContain(`shop is backed up as ${name}, and goes.`);
+  expect(w.events("Succeeded")).toContain(`Final backup ${name} succeeded. Deleting cluster shop.`);
   await w.run();
   expect(w.sets()).toEqual([]);
   w.kube.all("Pod").forEach(({ metadata }) => w.kube.objects.delete(`Pod retail/${metadata.name}`));
@@ -85,9 +87,7 @@ test("reports a failed final backup, keeps the cluster and retries after ten min
   await w.run();
   const stalled = w.condition("Stalled");
   expect(stalled).toMatchObject({ status: "True", reason: "FinalBackup" });
-  expect(stalled.message).toMatch(
-    `${name} has failed: s3: access denied. It is tried again at 2026-11-21T12:1`,
-  );
+  expect(stalled.message).toMatch(`Backup ${name} failed: s3: access denied. Retrying at 2026-11-21T12:1`);
   expect(w.condition("Ready").status).toBe("True");
   w.nowMs += 600_000;
   await w.run();
@@ -96,9 +96,13 @@ test("reports a failed final backup, keeps the cluster and retries after ten min
 });
 
 test.each<[string, string, MySQLBackup["spec"]]>([
-  ["of another name", "mine", { cluster: "shop" }],
+  ["with another name", "mine", { cluster: "shop" }],
   ["of another cluster", "shop-final-202611211159", { cluster: "other" }],
-  ["of a cluster elsewhere", "shop-final-202611211159", { cluster: "shop", clusterNamespace: "web" }],
+  [
+    "of a cluster in another namespace",
+    "shop-final-202611211159",
+    { cluster: "shop", clusterNamespace: "web" },
+  ],
   ["of one database", "shop-final-202611211159", { cluster: "shop", method: "dump", databases: ["small"] }],
 ])("does not accept a labelled backup %s as the final backup", async (_, name, spec) => {
   deleteIt();
@@ -126,7 +130,7 @@ test("reports that a paused cluster cannot take its final backup", async () => {
   deleteIt();
   await w.run();
   expect(w.condition("Stalled").message).toBe(
-    `shop was deleted, and is backed up before it goes. Nothing is done while it is paused. ${WAY_OUT}`,
+    `The deletion of shop is waiting for a final backup. The backup cannot start while the cluster is paused. ${WAY_OUT}`,
   );
   expect(w.sets()).toEqual(VOTERS);
 });
@@ -138,9 +142,9 @@ test("cancels foreground deletion, which would remove the cluster's objects befo
 });
 
 test.each([
-  ["at once", async () => deleteIt()],
+  ["before the backup", async () => deleteIt()],
   [
-    "in the midst of its backup",
+    "during the backup",
     async () => {
       const name = await underWay();
       w.kube.objects.delete(`MySQLBackup retail/${name}`);
@@ -157,7 +161,9 @@ test.each([
   await w.run();
   await w.run();
   expect(w.sets()).toEqual([]);
-  expect(warn.mock.calls.flat()).toContain("its namespace is deleted: it goes without the final backup");
+  expect(warn.mock.calls.flat()).toContain(
+    "skipping the final backup because the namespace is being deleted",
+  );
 });
 
 test("takes no final backup of a cluster that never had a primary", async () => {
@@ -180,12 +186,16 @@ describe("decideFinalBackupStep", () => {
   });
 
   test.each([
-    ["none yet", [], "make"],
-    ["one that somebody deletes does not count", [backup("a", undefined, "2026-11-21T11:00:00Z")], "make"],
-    ["one that is open", [backup("a", failed(1)), backup("b")], "wait"],
-    ["a good one, whatever else there is", [backup("a", { phase: "Succeeded" }), backup("b")], "let go"],
-    ["one that failed just now", [backup("a", failed(9)), backup("b", failed(90))], "wait"],
-    ["one that failed long ago", [backup("a", failed(10))], "make"],
+    ["creates a backup when there is none", [], "make"],
+    ["ignores a backup that is being deleted", [backup("a", undefined, "2026-11-21T11:00:00Z")], "make"],
+    ["waits for an unfinished backup", [backup("a", failed(1)), backup("b")], "wait"],
+    [
+      "allows the deletion once any backup has succeeded",
+      [backup("a", { phase: "Succeeded" }), backup("b")],
+      "let go",
+    ],
+    ["waits after a recent failure", [backup("a", failed(9)), backup("b", failed(90))], "wait"],
+    ["retries ten minutes after a failure", [backup("a", failed(10))], "make"],
   ])("%s", (_, tries, step) => {
     expect(nextStep(tries, now).do).toBe(step);
   });

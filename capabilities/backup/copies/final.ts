@@ -36,20 +36,20 @@ export function nextStep(tries: readonly MySQLBackup[], now: Date): Step {
   const good = present.find(({ status }) => status?.phase === "Succeeded");
   if (good) return { do: "let go", backup: good.metadata.name };
   const open = present.find((one) => !isEnded(one));
-  if (open) return { do: "wait", message: `${open.metadata.name}: ${wordsOf(open)}`, isStuck: false };
+  if (open) return { do: "wait", message: `Backup ${open.metadata.name}: ${wordsOf(open)}`, isStuck: false };
   const endedMs = (one: MySQLBackup): number => Date.parse(one.status?.endTime ?? "") || 0;
   const [last] = [...present].sort((a, b) => endedMs(b) - endedMs(a));
   if (!last || now.getTime() - endedMs(last) >= AGAIN_MS) return { do: "make" };
-  const again = `It is tried again at ${rfc3339(new Date(endedMs(last) + AGAIN_MS))}.`;
+  const again = `Retrying at ${rfc3339(new Date(endedMs(last) + AGAIN_MS))}.`;
   return {
     do: "wait",
-    message: `${last.metadata.name} has failed: ${wordsOf(last)} ${again}`,
+    message: `Backup ${last.metadata.name} failed: ${ensureFullStop(wordsOf(last))} ${again}`,
     isStuck: true,
   };
 }
 
 const wordsOf = ({ status }: MySQLBackup): string =>
-  status?.conditions?.find(({ type }) => type === "Complete")?.message ?? "Is about to begin.";
+  status?.conditions?.find(({ type }) => type === "Complete")?.message ?? "Waiting to start.";
 
 interface Ports {
   readonly kube: Pick<Kube, "list" | "create" | "get" | "patch" | "delete">;
@@ -74,10 +74,13 @@ export async function finalBackup(ports: Ports, cluster: Cluster): Promise<Await
   } catch (error) {
     if (isLeavingNamespace(error)) return letGo(ports, cluster, undefined);
     if (!isUndone(error)) throw error;
-    return { message: `No backup can be asked for: ${errorText(error)}`, isStuck: true };
+    return {
+      message: `Failed to create the MySQLBackup: ${ensureFullStop(errorText(error))}`,
+      isStuck: true,
+    };
   }
   for (const failed of tries) await kube.delete(refOf(failed), failed.metadata.uid);
-  return { message: `${made.metadata.name} is made.`, isStuck: false };
+  return { message: `Created MySQLBackup ${made.metadata.name}.`, isStuck: false };
 }
 
 /**
@@ -113,10 +116,10 @@ async function letGo(
   const annotations = { [ANNOTATION.finalBackup]: backup ?? "none" };
   await kube.patch(refOf(cluster), { metadata: { resourceVersion, annotations } });
   if (backup === undefined) {
-    log?.warn({ cluster: name }, "its namespace is deleted: it goes without the final backup");
+    log?.warn({ cluster: name }, "skipping the final backup because the namespace is being deleted");
     return;
   }
-  const message = `${name} is backed up as ${backup}, and goes.`;
+  const message = `Final backup ${backup} succeeded. Deleting cluster ${name}.`;
   await recordEvents({ kube, ...(log && { log }) }, cluster, [{ reason: "Succeeded", message }], now);
 }
 
@@ -127,10 +130,12 @@ export function finalBackupFindings({
 }: Pick<Facts, "cluster" | "observed">): readonly Finding[] {
   if (!awaitsBackup(cluster)) return [];
   const { paused } = cluster.spec;
-  const held = paused ? "Nothing is done while it is paused." : "Nothing is known of it now.";
+  const held = paused
+    ? "The backup cannot start while the cluster is paused."
+    : "The backup's state is currently unknown.";
   const { message, isStuck } = observed.backups?.final ?? { message: held, isStuck: true };
-  const what = `${cluster.metadata.name} was deleted, and is backed up before it goes. ${message}`;
-  const wayOut = "Set spec.deletion.finalBackup: false to let it go without.";
+  const what = `The deletion of ${cluster.metadata.name} is waiting for a final backup. ${message}`;
+  const wayOut = "Set spec.deletion.finalBackup: false to delete the cluster without a backup.";
   return [
     {
       ...{ type: isStuck ? "Stalled" : "Reconciling", status: "True", reason: "FinalBackup" },

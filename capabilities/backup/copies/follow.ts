@@ -52,10 +52,15 @@ export async function follow(follower: Follower, backup: MySQLBackup): Promise<B
   if (!job && backup.status?.phase === "Pending") {
     const isOver = backup.status.snapshot !== undefined && isOverdue(backup, cluster, now);
     return isOver
-      ? giveUp(follower, backup, "TimedOut", `Not done in time: ${messageOf(backup.status)}`)
+      ? giveUp(
+          follower,
+          backup,
+          "TimedOut",
+          `The backup exceeded its deadline. Last status: ${messageOf(backup.status)}`,
+        )
       : UNBEGUN;
   }
-  if (!job) return giveUp(follower, backup, "Error", "Its Job is gone.");
+  if (!job) return giveUp(follower, backup, "Error", `Backup Job ${at.name} was deleted before it finished.`);
   const { seen, pods } = await lookAtJob<GoodResult>(kube, job, { at, now });
   const isLate = isOverdue(backup, cluster, now);
   const known = { ...(instances && { instances }), ...(present && { present }) };
@@ -167,7 +172,10 @@ async function removeRest({ store, cluster, settings }: Follower, backup: MySQLB
     ...{ config, store: place, deadlineSeconds: CLEANING_SECONDS },
   };
   await ensureJob(kube, storeJob(input, settings), input).catch((error: unknown) =>
-    log?.warn({ backup: backup.metadata.name, error: errorText(error) }, "its rest stays in the store"),
+    log?.warn(
+      { backup: backup.metadata.name, error: errorText(error) },
+      "failed to create the cleanup Job; the partial backup remains in the store",
+    ),
   );
 }
 

@@ -44,13 +44,13 @@ export const RIGHTS: readonly Right[] = [
     apiVersion: API_VERSION,
     kinds: [MYSQLBACKUP_KIND],
     verbs: KEEP,
-    why: "carries each out once; creates those of schedules, and deletes what is no longer kept",
+    why: "runs backups, creates scheduled backups and deletes expired ones",
   },
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLBACKUPSCHEDULE_KIND, MYSQLBACKUPSTORE_KIND],
     verbs: ["get", "list", "watch"],
-    why: "reads when backups are made, and where they go",
+    why: "reads backup schedules and store locations",
   },
   {
     apiVersion: API_VERSION,

@@ -59,7 +59,7 @@ export class LostSnapshots {
     const { kube, now } = this.ports;
     const backup = await kube.get<Backup>(refOf({ apiVersion, kind, metadata }));
     if (backup?.status?.phase !== "Succeeded") return;
-    const message = `VolumeSnapshot ${backup.status.snapshot ?? ""} is gone: somebody has deleted it, and nothing can be restored from this backup.`;
+    const message = `VolumeSnapshot ${backup.status.snapshot ?? ""} was deleted, so this backup can no longer be restored.`;
     const status = failed(backup, { why: "Error", message }, now());
     const patch = mergePatch(backup.status, status);
     if (patch) await kube.patchStatus(refOf(backup), patch, backup.metadata.resourceVersion);

@@ -69,8 +69,8 @@ function followerOf({ context, store, known }: Work): Follower {
  */
 function aheadOf({ metadata: { name } }: MySQLBackup, way: BackupProgress = { is: "under way" }) {
   if (way.is !== "under way") return undefined;
-  const itself = way.waitsFor === undefined ? "" : `, which waits for ${way.waitsFor}`;
-  return { name, end: `MySQLBackup ${name} to end${itself}` };
+  const itself = way.waitsFor === undefined ? "" : `. That backup is waiting for ${way.waitsFor}`;
+  return { name, end: `MySQLBackup ${name} to finish${itself}` };
 }
 
 type Outcome = Exclude<Begun, { readonly refusal: string }> | "refused";
@@ -82,7 +82,7 @@ async function tryToBegin({ context, store, known }: Work, backup: MySQLBackup):
     await refuse({ store, book: known.book }, backup, "Refused", refusal);
     return "refused";
   }
-  if (isStopped(cluster)) return { waitsFor: `${cluster.metadata.name} to be started` };
+  if (isStopped(cluster)) return { waitsFor: `cluster ${cluster.metadata.name} to be started` };
   const key = `${context.namespace}/${context.name}`;
   const begun = await begin(context, store, backup, (found) => known.book.noteNoSnapshots(key, found));
   if (begun === "begun" || !("refusal" in begun)) return begun;
@@ -102,7 +102,13 @@ export async function keepWaiting(
   const { store, cluster } = follower;
   const madeMs = Date.parse(backup.metadata.creationTimestamp ?? "") || store.now.getTime();
   const isLate = store.now.getTime() - madeMs >= deadlineMs(backup, cluster);
-  if (isLate) return refuse(follower, backup, "TimedOut", `Not begun in time: waited for ${waitsFor}.`);
+  if (isLate)
+    return refuse(
+      follower,
+      backup,
+      "TimedOut",
+      `The backup timed out before starting, while waiting for ${waitsFor}.`,
+    );
   const isNew = backup.status?.phase === undefined;
   await writeRecord(store, backup, waiting(backup, waitsFor, store.now));
   if (isNew) await recordEvent(store, backup, "Queued", `Waits for ${waitsFor}.`);

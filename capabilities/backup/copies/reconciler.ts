@@ -23,7 +23,7 @@ export const openBackupsBy = (
 
 const CLAIMS: Right = {
   ...{ apiVersion: "v1", kinds: ["PersistentVolumeClaim"], verbs: ["get"] },
-  why: "finds out who takes snapshots of an instance's volume",
+  why: "finds the CSI driver that snapshots an instance's volume",
 };
 
 /** How often progress is reported. Completion is seen immediately, through the pod watch. */
@@ -68,7 +68,7 @@ async function hold(
   for (const backup of await readOpen(store)) {
     const isGone = waitsFor === undefined || (cluster === undefined && isBegun(backup));
     if (isGone) await removeJob(kube, jobOf(backup, namespace));
-    if (isGone) await refuse({ store, book }, backup, "ClusterMissing", `Cluster ${name} is deleted.`);
+    if (isGone) await refuse({ store, book }, backup, "ClusterMissing", `Cluster ${name} was deleted.`);
     else if (cluster && isBegun(backup)) await follow({ store, book, cluster, settings }, backup);
     else await keepWaiting({ store, book, ...(cluster && { cluster }) }, backup, waitsFor);
   }

@@ -103,8 +103,8 @@ export function running(
 
 const copies = ({ source = "", location = "", snapshot }: MySQLBackupStatus): string =>
   snapshot === undefined
-    ? `Copies ${source} to ${location}.`
-    : `Takes VolumeSnapshot ${snapshot} of ${source}, and opens it.`;
+    ? `Backing up ${source} to ${location}.`
+    : `Creating and verifying VolumeSnapshot ${snapshot} of ${source}.`;
 
 /** Resets a backup whose snapshot failed to not started. `why` is a complete sentence. */
 export function copiedInstead({ status = {} }: MySQLBackup, why: string): MySQLBackupStatus {
@@ -122,10 +122,13 @@ export function succeeded(backup: MySQLBackup, result: GoodResult, now: Date): M
   const method = methodOf(backup);
   const isDump = method === "dump";
   const took = tookOf(status, ended);
+  const detail = isDump
+    ? `Dumped with mysqld ${version} from a clone of the data.`
+    : `Verified by starting mysqld ${version} on the data.`;
   const message =
     method === "snapshot"
-      ? `VolumeSnapshot ${status.snapshot ?? ""} of ${status.source ?? ""}, opened by mysqld ${version}${took}.`
-      : `${HOW[method](version)}: ${size} at ${status.location ?? ""}${took}.${insteadOf(status)}`;
+      ? `Created VolumeSnapshot ${status.snapshot ?? ""} of ${status.source ?? ""}${took}. ${detail}`
+      : `Backed up ${size} to ${status.location ?? ""}${took}. ${detail}${insteadOf(status)}`;
   return {
     ...status,
     phase: "Succeeded",
@@ -139,13 +142,8 @@ export function succeeded(backup: MySQLBackup, result: GoodResult, now: Date): M
   };
 }
 
-const HOW = {
-  clone: (version: string) => `Opened by mysqld ${version}, then stored`,
-  dump: (version: string) => `Dumped from a copy that mysqld ${version} opened`,
-} as const;
-
 const insteadOf = ({ noSnapshot }: MySQLBackupStatus): string =>
-  noSnapshot === undefined ? "" : ` A copy, and no snapshot: ${noSnapshot}`;
+  noSnapshot === undefined ? "" : ` Used method clone instead of snapshot: ${noSnapshot}`;
 
 export function failed(
   backup: MySQLBackup,
@@ -175,17 +173,15 @@ export function undeleted(
   return { ...status, ...(retryAt !== undefined && { retryAt }), conditions };
 }
 
-/** The first try again comes after so long, each further one after twice as long. */
-const PAUSE_MS = 30_000;
-const PAUSE_MAX_MS = 30 * 60_000;
+const RETRY_BACKOFF = { initialMs: 30_000, maxMs: 30 * 60_000 };
 
 /** Resets a failed backup to not started, so that the next attempt gets its own path. */
 export function toRetry(backup: MySQLBackup, message: string, now: Date): MySQLBackupStatus {
   const before = backup.status ?? {};
   const { progress, path, location, source, store, snapshot, startTime, failures = 0, ...status } = before;
-  const retryAt = rfc3339(new Date(now.getTime() + Math.min(PAUSE_MAX_MS, PAUSE_MS * 2 ** failures)));
-  const error = `Try ${failures + 1} failed: ${message}`;
-  const queued = under(status, { reason: "Queued", message: `${error} Is tried again at ${retryAt}.` }, now);
+  const retryAt = rfc3339(new Date(now.getTime() + computeBackoffMs(RETRY_BACKOFF, failures)));
+  const error = `Attempt ${failures + 1} failed: ${ensureFullStop(message)}`;
+  const queued = under(status, { reason: "Queued", message: `${error} Retrying at ${retryAt}.` }, now);
   return {
     ...status,
     ...{ phase: "Pending", failures: failures + 1, retryAt },
@@ -215,7 +211,7 @@ function under(
       { type: "Complete", status: "False", reason, message },
       lastErrorIn(status) ??
         (reason === "Running"
-          ? { type: "Failed", status: "False", reason: GOOD, message: "Nothing has gone wrong." }
+          ? { type: "Failed", status: "False", reason: GOOD, message: "No errors." }
           : { type: "Failed", status: "False", reason, message }),
     ],
     now,

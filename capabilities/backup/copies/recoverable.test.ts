@@ -37,7 +37,9 @@ test.each([
   const other = same === "main" ? "disk" : "main";
   await finish("broken", "Failed", named, used);
   expect(await finish("elsewhere", "Succeeded", other)).toBe("BackupFailed");
-  expect(w.condition("Recoverable").message).toMatch(new RegExp(`^broken: Access denied.* store ${same}`));
+  expect(w.condition("Recoverable").message).toMatch(
+    new RegExp(`^Backup broken failed: Access denied.* store ${same}`),
+  );
   w.startAnew();
   expect(await reason()).toBe("BackupFailed");
   expect(await finish("repaired", "Succeeded", same)).toBe(GOOD);
@@ -47,7 +49,7 @@ test("reports the older failure when only the newer one of two stores is resolve
   await finish("older", "Failed", "disk");
   await finish("newer", "Failed", "main");
   await finish("repaired", "Succeeded", "main");
-  expect(w.condition("Recoverable").message).toMatch(/^older: /);
+  expect(w.condition("Recoverable").message).toMatch(/^Backup older failed: /);
 });
 
 test.each([

@@ -6,14 +6,20 @@ import type { EndedBackup, Summary } from "../../run/observedBackups";
 
 const UNKNOWN: Finding = {
   ...{ type: "Recoverable", status: "Unknown", reason: GOOD },
-  message: "Its backups are not known yet.",
+  message: "The controller has not loaded this cluster's backups yet.",
 };
 
 /** Checks the age of the last successful backup, because a backup that never runs reports no failure. */
 export function recoverable({ cluster, observed }: Facts): readonly Finding[] {
   const { metadata, spec, status } = cluster;
   if ((spec.backup?.stores ?? []).length === 0)
-    return [bad("Recoverable", "NoStore", "spec.backup.stores names none: nothing can be restored.")];
+    return [
+      bad(
+        "Recoverable",
+        "NoStore",
+        "No backup store is configured in spec.backup.stores, so the cluster cannot be backed up or restored.",
+      ),
+    ];
   const { summary } = observed.backups ?? {};
   // Keep the stored condition if the controller has just started or is not reconciling the cluster.
   if (!summary) {
@@ -24,16 +30,16 @@ export function recoverable({ cluster, observed }: Facts): readonly Finding[] {
 }
 
 function judged({ good: last, failed, former, expectedSinceMs = 0 }: Summary, cluster: string): Finding {
-  const known = last ? `The last good backup is ${textOf(last)}.` : lacking(cluster, former);
+  const known = last ? `The last successful backup is ${textOf(last)}.` : lacking(cluster, former);
   if (failed) {
     const remedy =
       last && last.endedMs >= failed.endedMs
-        ? ` It is in another store. Make a backup to store ${failed.store}, or delete the failed MySQLBackups of that store.`
+        ? ` That backup is in a different store. Create a backup in store ${failed.store}, or delete the failed MySQLBackups of that store.`
         : "";
     return bad(
       "Recoverable",
       "BackupFailed",
-      `${failed.name}: ${sentence(failed.failure ?? "")} ${known}${remedy}`,
+      `Backup ${failed.name} failed: ${ensureFullStop(failed.failure ?? "")} ${known}${remedy}`,
     );
   }
   if (!last) return bad("Recoverable", "BackupOverdue", known);
@@ -42,16 +48,14 @@ function judged({ good: last, failed, former, expectedSinceMs = 0 }: Summary, cl
     return bad(
       "Recoverable",
       "BackupOverdue",
-      `${known} By its schedule there should be one since ${since}.`,
+      `${known} According to the schedule, a backup should have succeeded since ${since}.`,
     );
   return good("Recoverable", known);
 }
 
 const lacking = (cluster: string, former: EndedBackup | undefined): string =>
   former === undefined
-    ? `${cluster} has no good backup yet.`
-    : `${cluster} has no good backup of its present data: ${textOf(former)} is of those from before. Make a MySQLBackup.`;
+    ? `${cluster} has no successful backup yet.`
+    : `${cluster} has no successful backup of its current data: backup ${textOf(former)} was taken before the data was replaced. Create a MySQLBackup.`;
 
-const sentence = (text: string): string => text.replace(/[.!?]?$/, (end) => end || ".");
-
-const textOf = ({ name, endedMs }: EndedBackup): string => `${name} of ${rfc3339(new Date(endedMs))}`;
+const textOf = ({ name, endedMs }: EndedBackup): string => `${name} (${rfc3339(new Date(endedMs))})`;

@@ -79,7 +79,7 @@ class Removal {
       if (!isLeavingNamespace(error)) throw error;
       log?.warn(
         { backup: backup.metadata.name, location },
-        "its namespace is deleted: the data stay in the store",
+        "leaving the backup data in the store because the namespace is being deleted",
       );
       return this.release(backup);
     }
@@ -102,7 +102,11 @@ class Removal {
     if (waitMs > 0) return { requeueAfterMs: waitMs };
     const place = await this.placeOf(backup);
     if (!place) {
-      await this.tell(backup, "Failed", `${location} stays: its store is known to nobody any more.`);
+      await this.tell(
+        backup,
+        "Failed",
+        `The backup data at ${location} was not deleted because its store is no longer defined or accessible. Delete the data manually.`,
+      );
       return this.release(backup);
     }
     const input = inputOf(backup, place, path);
@@ -135,7 +139,7 @@ class Removal {
     } catch (error) {
       const waitsFor = jobRefusal(error);
       if (waitsFor === undefined) throw error;
-      return this.putOff(backup, `It waits for ${waitsFor}.`);
+      return this.putOff(backup, `Waiting for ${waitsFor}.`);
     }
     return { requeueAfterMs: LOOK_MS };
   }
@@ -152,8 +156,8 @@ class Removal {
   /** Writes the error to the backup's status and returns the message. */
   private async note(backup: Backup, why: string, retryAt?: string): Promise<string> {
     const { location = "" } = backup.status ?? {};
-    const again = retryAt === undefined ? "" : ` It is tried again at ${retryAt}.`;
-    const message = `${location} is not deleted: ${why}${again} With deletionPolicy: retain the object goes and the data stay.`;
+    const again = retryAt === undefined ? "" : ` Retrying at ${retryAt}.`;
+    const message = `Could not delete ${location}: ${ensureFullStop(why)}${again} Set spec.deletionPolicy: retain to delete the MySQLBackup and keep its data.`;
     const status = undeleted(backup, { message, ...(retryAt !== undefined && { retryAt }) }, this.now);
     const patch = mergePatch(backup.status, status);
     if (patch) await this.ports.kube.patchStatus(refOf(backup), patch);
