@@ -130,7 +130,7 @@ test("renews a webhook certificate without key identifiers", async () => {
   });
   expect(nextStep(facts(leaf.certificate, ca.certificate))).toMatchObject({
     what: "renew",
-    why: "it has no key identifiers",
+    why: "the certificate has no key identifiers",
     trusted: [ca.certificate.trim()],
   });
   const made = await makePair(now);

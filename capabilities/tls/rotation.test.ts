@@ -76,7 +76,7 @@ test("a CA rotation trusts the new CA, signs with it and removes the old one wit
   await runs();
   expect(w.status("renew")).toMatchObject({
     phase: "Succeeded",
-    result: "A new CA signs all certificates; the former one is trusted for another day.",
+    result: "Rotated the CA and all certificates. The previous CA remains trusted for one more day.",
   });
   expect(trustedBy("shop-app")).toHaveLength(2);
   w.nowMs += 86_400_000;
@@ -109,6 +109,6 @@ test("a user-supplied CA is not rotated", async () => {
   await runs(2);
   expect(w.status("renew")).toMatchObject({
     phase: "Failed",
-    result: "The cluster's CA is one of yours: replace it in its Secret.",
+    result: "The cluster's CA is not managed by Porpoise. To rotate it, update its Secret.",
   });
 });
