@@ -1,6 +1,6 @@
 /**
- * B11: deleting a MySQLBackup needs neither its cluster nor a mysqld, and lets go where nothing can be made
- * any more.
+ * B11: deleting a MySQLBackup needs neither its cluster nor a mysqld, and does not block a terminating
+ * namespace.
  */
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
@@ -22,7 +22,7 @@ beforeEach(() => {
   w = new PlayedBackups();
 });
 
-/** kubectl delete: the object stays until its finalizer is taken away. */
+/** Simulates kubectl delete. The object remains until its finalizer is removed. */
 function deleted(spec: Partial<MySQLBackup["spec"]>, status: object = DONE, namespace = "retail"): void {
   w.ask("nightly", spec, namespace);
   const backup = w.backup("nightly", namespace)!;
@@ -30,14 +30,14 @@ function deleted(spec: Partial<MySQLBackup["spec"]>, status: object = DONE, name
   w.kube.put({ ...backup, metadata, status } as KubeObject);
 }
 
-test("its data stay by default", async () => {
+test("keeps a deleted backup's data by default", async () => {
   deleted({});
   await w.sweep();
   expect(w.backup("nightly")).toBeUndefined();
   expect(w.jobs()).toEqual([]);
 });
 
-test("deletionPolicy: delete: a small Job deletes them, without a cluster; then the object goes", async () => {
+test("with deletionPolicy: delete, deletes the data with a Job that needs no cluster, and then the object", async () => {
   deleted({ deletionPolicy: "delete" });
   await w.sweep();
   const [job] = w.jobs();
@@ -55,7 +55,7 @@ test("deletionPolicy: delete: a small Job deletes them, without a cluster; then 
   expect(w.jobs()).toEqual([]);
 });
 
-test("the store refuses: it says so, and how to let go of the object", async () => {
+test("reports a store error during deletion and how to delete only the object", async () => {
   deleted({ deletionPolicy: "delete" });
   await w.sweep();
   w.startJobs();
@@ -71,7 +71,7 @@ test("the store refuses: it says so, and how to let go of the object", async () 
   expect(w.backup("nightly")).toBeUndefined();
 });
 
-test("the store refuses for long: the status says so, and the pauses grow", async () => {
+test("retries a failing deletion with growing delays and reports it in the status", async () => {
   deleted({ deletionPolicy: "delete" });
   const tries: number[] = [];
   const beganMs = w.nowMs;
@@ -96,7 +96,7 @@ test("the store refuses for long: the status says so, and the pauses grow", asyn
   );
 });
 
-test("a Job that Kubernetes refuses is told, too", async () => {
+test("reports a deletion Job that Kubernetes rejects", async () => {
   const create = w.kube.create.bind(w.kube);
   vi.spyOn(w.kube, "create").mockImplementation(async (object) => {
     if (object.kind === "Job") throw new KubeError(403, "create Job", "exceeded quota: jobs");
@@ -107,7 +107,7 @@ test("a Job that Kubernetes refuses is told, too", async () => {
   expect(w.events("Failed")[0]).toMatch(/It waits for Kubernetes to take its Job: .*exceeded quota: jobs/);
 });
 
-test("a namespace that is deleted: the object lets go at once, and the log says what stays", async () => {
+test("removes the finalizer immediately in a terminating namespace and logs the remaining data", async () => {
   deleted({ deletionPolicy: "delete" });
   const warn = vi.fn();
   w.log = { info: vi.fn(), warn, error: vi.fn() } as never;
@@ -123,7 +123,7 @@ test("a namespace that is deleted: the object lets go at once, and the log says 
   expect(warn.mock.calls.flat()).toContainEqual({ backup: "nightly", location: DONE.location });
 });
 
-test("one that was under way: its Job ends, and half a backup is nobody's", async () => {
+test("cancels a running backup that is deleted, and deletes its partial data", async () => {
   deleted({}, { ...DONE, phase: "Running" });
   w.kube.put({
     apiVersion: "batch/v1",
@@ -134,7 +134,7 @@ test("one that was under way: its Job ends, and half a backup is nobody's", asyn
   expect(w.jobs().map(({ metadata }) => metadata.name)).toEqual([JOB]);
 });
 
-describe("about a cluster of another namespace", () => {
+describe("deleting a backup of a cluster in another namespace", () => {
   const clusterWith = (allowedNamespaces: string[]) =>
     w.kube.put({
       ...{
@@ -145,7 +145,7 @@ describe("about a cluster of another namespace", () => {
       spec: { backup: STORES, allowedNamespaces },
     } as KubeObject);
 
-  test("that one's spec says where the data are, not the object's own status", async () => {
+  test("takes the store from the cluster's spec, not from the backup's status", async () => {
     clusterWith(["web"]);
     const forged = { ...DONE, store: { name: "main", secretName: "root", s3: { bucket: "mine" } } };
     deleted({ deletionPolicy: "delete" }, forged, "web");
@@ -157,7 +157,7 @@ describe("about a cluster of another namespace", () => {
   test.each([
     ["a path of another backup", ["web"], { ...DONE, path: "5e0c/base/20261121T120000Z-0000000a" }],
     ["a cluster that does not admit it", [], DONE],
-  ])("nothing is deleted for %s", async (_, allowed, status) => {
+  ])("deletes no data for %s", async (_, allowed, status) => {
     clusterWith(allowed);
     deleted({ deletionPolicy: "delete" }, status, "web");
     await w.sweep();

@@ -1,4 +1,4 @@
-/** spec.backup.job.retries: a MySQLBackup whose Job fails, again and again. */
+/** Tests spec.backup.job.retries with a Job that fails repeatedly. */
 import { beforeEach, expect, test } from "vitest";
 import { PlayedBackups, STORES } from "../../../testkit/controller/playedBackups";
 
@@ -20,7 +20,7 @@ async function fail(): Promise<void> {
   await w.run();
 }
 
-test("is tried again, each time later and at a place of its own, then has failed", async () => {
+test("retries a backup with growing delays and a new path each time, and then fails it", async () => {
   const pauses: number[] = [];
   for (const number of [1, 2]) {
     await fail();
@@ -43,14 +43,14 @@ test("is tried again, each time later and at a place of its own, then has failed
   expect(new Set(w.jobs().map((job) => w.configOf(job)["path"])).size).toBe(3);
 });
 
-test("keeps no other waiting meanwhile", async () => {
+test("starts other backups while a failed backup awaits its retry", async () => {
   await fail();
   w.ask("second");
   await w.run();
   expect(w.state("second")).toMatch(/^Pending: Copies shop-1/);
 });
 
-test("one that took too long is not tried again", async () => {
+test("does not retry a backup that exceeded its deadline", async () => {
   w.startJobs();
   w.nowMs += 3_600_000;
   await w.run();

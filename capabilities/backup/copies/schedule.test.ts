@@ -1,4 +1,6 @@
-/** Schedules: which run is due, which backups go; and the same on the played cluster. */
+/**
+ * Tests which scheduled run is due and which backups expire, as pure decisions and through the controller.
+ */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule, MySQLBackupScheduleSpec } from "../../../api/kinds/mysqlbackupschedule";
@@ -41,7 +43,7 @@ const made = (day: number, phase = "Succeeded"): MySQLBackup => {
 const decide = (one: MySQLBackupSchedule, own: readonly MySQLBackup[], now: Date) =>
   decideSchedule(one, own, { clock: clockOf(one.spec), now });
 
-describe("when", () => {
+describe("schedule timing", () => {
   test.each<[string, Partial<MySQLBackupScheduleSpec>, Date, string | undefined]>([
     ["not before its time", {}, at("21T02:29:59"), undefined],
     ["in time", {}, at("21T02:30:10"), "nightly-202611210230"],
@@ -56,7 +58,7 @@ describe("when", () => {
     ["suspended", { suspend: true }, at("21T02:30:10"), undefined],
   ])("%s", (_, spec, now, name) => expect(decide(schedule(spec), [], now).make?.metadata.name).toBe(name));
 
-  test("immediate: the first one at once, and no second time", () => {
+  test("with immediate, creates the first backup straight away and only once", () => {
     const first = decide(schedule({ immediate: true }, {}), [], at("21T12:00:00"));
     expect(first.make?.metadata.name).toBe("nightly-202611010000");
     const next = decide(schedule({ immediate: true }, first.status), [], at("21T12:00:30"));
@@ -64,7 +66,7 @@ describe("when", () => {
     expect(next.status.nextRun).toBe("2026-11-22T02:30:00Z");
   });
 
-  test("another time counts from now on", () => {
+  test("applies a changed schedule only to future runs", () => {
     const changed = {
       ...schedule({ schedule: "0 12 * * *" }),
       metadata: { ...schedule().metadata, generation: 2 },
@@ -73,7 +75,7 @@ describe("when", () => {
     expect([make, status.nextRun]).toEqual([undefined, "2026-11-22T12:00:00Z"]);
   });
 
-  test("a time that never comes is told", () => {
+  test("reports a schedule that never matches a date", () => {
     const { status } = decide(schedule({ schedule: "0 0 30 2 *" }), [], at("21T13:00:00"));
     const message = "spec.schedule: 0 0 30 2 * never comes. Write it as 30 2 * * *.";
     expect(status).toMatchObject({
@@ -86,8 +88,8 @@ describe("when", () => {
   });
 });
 
-describe("B7: what was missed is not made up for one by one", () => {
-  test("of two weeks of hourly runs the newest alone", () => {
+describe("B7: missed runs do not accumulate", () => {
+  test("runs only the latest of two weeks of missed hourly runs", () => {
     const hourly = schedule(
       { schedule: "0 * * * *", startDeadline: "2h" },
       { observedGeneration: 1, nextRun: "2026-11-07T00:00:00Z" },
@@ -97,7 +99,7 @@ describe("B7: what was missed is not made up for one by one", () => {
     expect(status).toMatchObject({ lastRun: "2026-11-21T12:00:00Z", nextRun: "2026-11-21T13:00:00Z" });
   });
 
-  test("forbid: a run is left out while the one before goes on, with an event", () => {
+  test("with concurrency: forbid, skips a run with an event while the previous backup is running", () => {
     const { make, events, status } = decide(schedule(), [made(20, "Running")], at("21T02:30:10"));
     expect(make).toBeUndefined();
     const message = "The run of 2026-11-21T02:30:00Z is left out: nightly-202611200230 is not done yet.";
@@ -105,7 +107,7 @@ describe("B7: what was missed is not made up for one by one", () => {
     expect(status.nextRun).toBe("2026-11-22T02:30:00Z");
   });
 
-  test("queue: one may wait, and no more", () => {
+  test("with concurrency: queue, queues at most one backup", () => {
     const queue = schedule({ concurrency: "queue" });
     const begun = { ...made(20, "Running"), status: { phase: "Running", path: "x" } } as MySQLBackup;
     expect(decide(queue, [begun], at("21T02:30:10")).make).toBeDefined();
@@ -113,7 +115,7 @@ describe("B7: what was missed is not made up for one by one", () => {
   });
 });
 
-describe("B10: what is no longer kept goes, and is named", () => {
+describe("B10: backup retention", () => {
   const all = [15, 16, 17, 18, 19, 20].map((day) => made(day));
   const gone = (keep: MySQLBackupScheduleSpec["keep"], own = all) =>
     decide(schedule({ keep }), own, at("21T02:00:00")).remove.map(({ metadata }) =>
@@ -128,23 +130,23 @@ describe("B10: what is no longer kept goes, and is named", () => {
     ["one of each week", { weekly: 1 }, ["15", "16", "17", "18", "19"]],
   ])("%s", (_, keep, names) => expect(gone(keep)).toEqual(names));
 
-  test("never one that somebody wants for good, whether it succeeded or not", () => {
+  test("keeps a backup with expires: never, even if it failed", () => {
     const wanted = (one: MySQLBackup): MySQLBackup => ({ ...one, spec: { ...one.spec, expires: "never" } });
     const failed = [11, 12, 13, 14].map((day) => made(day, "Failed"));
     expect(gone({ last: 1 }, [wanted(made(15)), made(16), made(20)])).toEqual(["16"]);
     expect(gone(undefined, [wanted(made(10, "Failed")), ...failed])).toEqual(["11"]);
   });
 
-  test("never the last good one, whatever failed since", () => {
+  test("keeps the last successful backup when later backups have failed", () => {
     expect(gone({ for: "1d" }, [made(10), made(19, "Failed"), made(20, "Failed")])).toEqual([]);
   });
 
-  test("of those that failed the newest three stay", () => {
+  test("keeps the three newest failed backups", () => {
     const failed = [16, 17, 18, 19, 20].map((day) => made(day, "Failed"));
     expect(gone(undefined, failed)).toEqual(["17", "16"]);
   });
 
-  test("one event names them", () => {
+  test("names the expired backups in one event", () => {
     const { events } = decide(schedule({ keep: { last: 4 } }), all, at("21T02:00:00"));
     expect(events).toEqual([
       { reason: "Expired", message: "No longer kept: nightly-202611150230, nightly-202611160230." },
@@ -152,7 +154,7 @@ describe("B10: what is no longer kept goes, and is named", () => {
   });
 });
 
-test("a good backup is expected since the run before the last one", () => {
+test("expects a successful backup since the second most recent run", () => {
   const clock = clockOf(schedule().spec);
   expect(expectedSince(schedule(), clock, at("21T12:00:00"))).toEqual(at("20T02:30:00"));
   expect(expectedSince(schedule({ suspend: true }), clock, at("21T12:00:00"))).toBeUndefined();
@@ -163,7 +165,7 @@ test("a good backup is expected since the run before the last one", () => {
   expect(expectedSince(young, clock, at("21T12:00:00"))).toBeUndefined();
 });
 
-describe("on the played cluster", () => {
+describe("the schedule controller", () => {
   let w: PlayedBackups;
   beforeEach(() => {
     w = new PlayedBackups();
@@ -171,7 +173,7 @@ describe("on the played cluster", () => {
   });
   const stored = () => w.kube.find("MySQLBackupSchedule retail/nightly") as unknown as MySQLBackupSchedule;
 
-  test("a run makes a MySQLBackup that bears its name and the template", async () => {
+  test("creates a MySQLBackup with the schedule's name and template", async () => {
     w.kube.put(schedule({ template: { store: "main", expires: "90d" } }));
     await w.sweep();
     expect(w.backup("nightly-202611210230")).toMatchObject({
@@ -181,7 +183,7 @@ describe("on the played cluster", () => {
     expect(stored().status).toMatchObject({ phase: "Active", lastRun: "2026-11-21T02:30:00Z" });
   });
 
-  test("B6: made, and the status could not be written: the next look takes it for its own", async () => {
+  test("B6: recognises a backup that it created before a status write failed", async () => {
     w.kube.put(schedule());
     const { patchStatus } = w.kube;
     w.kube.patchStatus = () => Promise.reject(new KubeError(500, "patch status", "away"));
@@ -193,7 +195,7 @@ describe("on the played cluster", () => {
     expect(w.kube.all("MySQLBackup")).toHaveLength(1);
   });
 
-  test("what goes, goes with its data; and the age of the last good one is told", async () => {
+  test("deletes expired backups and reports the time of the last success", async () => {
     w.kube.put(schedule({ keep: { last: 1 } }, { observedGeneration: 1, nextRun: "2026-11-22T02:30:00Z" }));
     for (const backup of [made(18), made(17)]) {
       const labels = { "porpoise.dev/schedule": "nightly" };
@@ -211,7 +213,7 @@ describe("on the played cluster", () => {
   test.each([
     [{ schedule: "*/90 * * * *" }, /^spec\.schedule: steps cannot be greater .*; got \*\/90 \* \* \* \*\./],
     [{ timeZone: "Europe/Berlim" }, /^spec\.timeZone: not known; got Europe\/Berlim\./],
-  ])("one that admission did not see, and that is none, says so: %o", async (spec, message) => {
+  ])("reports an invalid schedule that bypassed admission: %o", async (spec, message) => {
     w.kube.put(schedule(spec, undefined));
     await w.sweep();
     expect(stored().status).toMatchObject({
@@ -227,7 +229,7 @@ describe("on the played cluster", () => {
     expect(calls).toHaveLength(before);
   });
 
-  test("a run that is left out is told in its status, too", async () => {
+  test("reports a skipped run in the status", async () => {
     w.kube.put(schedule());
     const labels = { "porpoise.dev/schedule": "nightly" };
     const open = made(20, "Running");
@@ -238,7 +240,7 @@ describe("on the played cluster", () => {
     );
   });
 
-  test("what admission refuses is told once a run, and does not keep the others", async () => {
+  test("reports a rejected backup once and still schedules the next run", async () => {
     w.kube.put(schedule());
     w.kube.create = async (object) => {
       if (object.kind === "MySQLBackup") throw new KubeError(422, "create", "spec.store: no");

@@ -1,4 +1,4 @@
-/** What a MySQLBackupSchedule does now: which run is due, and which backups are no longer kept. Pure. */
+/** Decides which run of a MySQLBackupSchedule is due and which of its backups have expired. Pure. */
 import type { Retention } from "../../../api/wire/backups";
 import { GOOD, setCondition, type Condition, type Observed } from "../../../api/kinds/conditions";
 import { parseDurationMs } from "../../../api/kinds/duration";
@@ -13,22 +13,22 @@ import type { Clock } from "../../../api/kinds/clock";
 import type { Needed } from "./kind";
 import { isBegun, isEnded, isPinned } from "./record";
 
-/** A run that begins later than this was missed. */
+/** A run that cannot start within this time is skipped. */
 const START_DEADLINE = "2m";
-/** Of a reason in a status that has more to say. */
+/** Leaves space for the rest of the condition message. */
 const SAID_MAX = 2_000;
-/** Of those that failed: enough to see why. */
+/** Enough failed backups to diagnose the cause. */
 const FAILED_KEPT = 3;
 
 export interface Decision {
   readonly make?: MySQLBackup;
-  /** With their data, where they have any. */
+  /** The backups to delete, together with any data they have. */
   readonly remove: readonly MySQLBackup[];
   readonly status: MySQLBackupScheduleStatus;
   readonly events: readonly ClusterEvent[];
 }
 
-/** `own`: the backups that it made. */
+/** `backups` are the backups that the schedule created. */
 export function decideSchedule(
   schedule: MySQLBackupSchedule,
   own: readonly MySQLBackup[],
@@ -58,9 +58,7 @@ export function decideSchedule(
   };
 }
 
-/**
- * Of the runs that are due the newest: a store that was away for two weeks is not to get all of them at once.
- */
+/** Returns only the latest due run, so that a long outage does not cause a burst of backups. */
 function dueRun({ metadata, spec, status }: MySQLBackupSchedule, clock: Clock, now: Date): Date | undefined {
   if (spec.suspend === true) return undefined;
   const isNew = status?.lastRun === undefined && status?.nextRun === undefined;
@@ -95,10 +93,10 @@ function decideRun(
   return { make };
 }
 
-/** 202611210230: part of a backup's name. */
+/** Formats a time as 202611210230. */
 export const minuteOf = (time: Date): string => time.toISOString().slice(0, 16).replace(/\D/g, "");
 
-/** Its name follows from the time: made twice it is the same object. */
+/** The name derives from the scheduled time, which makes creation idempotent. */
 export function backupOf({ metadata, spec }: MySQLBackupSchedule, due: Date): MySQLBackup {
   const { cluster, clusterNamespace, template = {} } = spec;
   return {
@@ -115,8 +113,8 @@ export function backupOf({ metadata, spec }: MySQLBackupSchedule, due: Date): My
 }
 
 /**
- * By `keep`, which never names the last good one, nor one that is needed; of the failed ones all but the
- * newest few.
+ * Applies `spec.keep`, which never expires the last successful backup or one that the archive needs. Also
+ * selects all but the newest few failed backups.
  */
 export function noLongerKept(
   { spec }: Pick<MySQLBackupSchedule, "spec">,
@@ -144,7 +142,9 @@ export function noLongerKept(
 const begunMs = ({ status, metadata }: MySQLBackup): number =>
   Date.parse(status?.startTime ?? metadata.creationTimestamp ?? "") || 0;
 
-/** Where the last one that ended has failed: what a status says of it, after all else. */
+/**
+ * Returns the end of the Ready message if the latest finished backup failed, and otherwise an empty string.
+ */
 export function saidOfLast(own: readonly MySQLBackup[]): string {
   const endedMs = ({ status }: MySQLBackup): number => Date.parse(status?.endTime ?? "") || 0;
   const [last] = own.filter(isEnded).sort((a, b) => endedMs(b) - endedMs(a));
@@ -153,15 +153,15 @@ export function saidOfLast(own: readonly MySQLBackup[]): string {
   return ` The last one, ${last.metadata.name}, has failed: ${why.slice(0, SAID_MAX)}`;
 }
 
-/** End of its last good backup. */
+/** Returns when the last successful backup finished. */
 export function lastSuccess(own: readonly MySQLBackup[]): string | undefined {
   const ends = own.flatMap(({ status }) => (status?.phase === "Succeeded" ? (status.endTime ?? []) : []));
   return ends.sort((a, b) => Date.parse(b) - Date.parse(a))[0];
 }
 
 /**
- * A good backup of its cluster should be younger than this: of two runs in a row one may fail. undefined = it
- * expects none, or has not had two runs.
+ * Returns the time since which a backup should have succeeded, allowing one of two consecutive runs to fail.
+ * Returns undefined if the schedule is inactive or has not had two runs.
  */
 export function expectedSince(
   { metadata, spec }: MySQLBackupSchedule,
@@ -178,7 +178,7 @@ interface Times {
   readonly own: readonly MySQLBackup[];
   readonly next?: Date;
   readonly lastRun?: Date;
-  /** What is said of a run that was not made. */
+  /** The message about a skipped run. */
   readonly leftOut?: string;
   readonly now: Date;
 }
@@ -215,7 +215,7 @@ type Told = Omit<Observed, "type">;
 
 const refusing = (message: string): Told => ({ status: "False", reason: "Refused", message });
 
-/** What a person has to mend is Stalled, too. */
+/** A problem that the user must fix also sets Stalled. */
 function conditionsWith(known: readonly Condition[], ready: Told, now: Date): readonly Condition[] {
   const isStuck = ready.reason === "Refused";
   const stalled: Told = isStuck
@@ -228,7 +228,7 @@ function conditionsWith(known: readonly Condition[], ready: Told, now: Date): re
   return all.reduce((list, one) => setCondition(list, one, rfc3339(now)), known);
 }
 
-/** Its times are none, or admission refuses its backups: nothing is made until somebody changes that. */
+/** The schedule is invalid or admission rejects its backups, so it creates nothing until that is fixed. */
 export function stalledStatus(
   { metadata, status = {} }: MySQLBackupSchedule,
   { message, nextRun }: { readonly message: string; readonly nextRun?: string },

@@ -1,7 +1,4 @@
-/**
- * Makes the backups of schedules in time, and removes those that are no longer kept. Nothing of it needs the
- * cluster.
- */
+/** Creates scheduled backups and deletes expired ones, independently of the cluster's reconcile. */
 import { clockOf, faultOfTimes, type Clock, type TimesFault } from "../../../api/kinds/clock";
 import { LABEL } from "../../../api/kinds/labels";
 import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
@@ -52,7 +49,7 @@ export class Schedules {
     );
   }
 
-  /** `backups`: all there are. */
+  /** `backups` must be every MySQLBackup. */
   async sweep(backups: readonly MySQLBackup[]): Promise<void> {
     const now = this.ports.now();
     const made = new Map<string, MySQLBackup[]>();
@@ -109,33 +106,39 @@ export class Schedules {
     if (patch) await this.ports.kube.patchStatus(refOf(schedule), patch, schedule.metadata.resourceVersion);
   }
 
-  /** One that is there already is its own, from a run that could not note it. @returns why it is refused */
+  /**
+   * Returns an error message if the backup is rejected. An existing backup is from an earlier reconcile that
+   * could not record it.
+   */
   private async make(backup: MySQLBackup): Promise<string | undefined> {
     try {
       await this.ports.kube.create(backup);
       return undefined;
     } catch (error) {
-      // The next run asks again; to do so every second would help nobody.
+      // An immediate retry would be rejected too, so leave it to the next scheduled run.
       if (isUndone(error)) return `${backup.metadata.name} is not made: ${errorText(error)}`;
       throw error;
     }
   }
 }
 
-/** With its data, whatever its policy says of a deletion by hand. */
+/** Overrides the backup's deletionPolicy, which applies only to manual deletion. */
 export async function removeBackup(kube: Pick<Kube, "patch" | "delete">, backup: MySQLBackup): Promise<void> {
   const ref = refOf(backup);
   if (backup.spec.deletionPolicy !== "delete") await kube.patch(ref, { spec: { deletionPolicy: "delete" } });
   await kube.delete(ref, backup.metadata.uid);
 }
 
-/** Of one that makes its backups; else it has worse to say. */
+/** Returns undefined unless the schedule is ready. Otherwise it has a more important problem to report. */
 const saidIn = ({ status }: Schedule): string | undefined =>
   status?.conditions?.find((one) => one.type === "Ready" && one.status === "True")?.message;
 
 const keyOf = ({ metadata }: Schedule): string => `${metadata.namespace}/${metadata.name}`;
 
-/** It has changed, its time has come, or this release takes what another did not. */
+/**
+ * A schedule is due when it has changed, its next run has arrived, or this release accepts what another
+ * rejected.
+ */
 function isDue(schedule: Schedule, now: Date): boolean {
   const { metadata, spec, status } = schedule;
   if (metadata.deletionTimestamp !== undefined) return false;
@@ -145,7 +148,7 @@ function isDue(schedule: Schedule, now: Date): boolean {
   return Date.parse(status.nextRun) <= now.getTime();
 }
 
-/** What came without admission must not end the sweep of all others. */
+/** An invalid schedule that bypassed admission must not abort the sweep of the others. */
 function clockIn({ spec }: Schedule): Clock | undefined {
   return faultOfTimes(spec) ? undefined : clockOf(spec);
 }

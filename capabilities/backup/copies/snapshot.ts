@@ -1,7 +1,6 @@
 /**
- * `method: snapshot`: a VolumeSnapshot of one replica's volume, then a Job that opens a volume made of it. A
- * storage that takes none of a volume in use is found out once; then its clusters are copied, and the backup
- * says so.
+ * Implements `method: snapshot`: a VolumeSnapshot of one replica's volume, verified by a Job. If the storage
+ * cannot snapshot a volume in use, that is remembered, and backups fall back to a clone and report why.
  */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { archiveSettings } from "../../../api/kinds/archiveSettings";
@@ -26,15 +25,14 @@ import type { NoSnapshots } from "../../run/observedBackups";
 export type SnapshotWay =
   | { readonly is: "ready"; readonly snapshot: FoundSnapshot }
   | { readonly is: "under way"; readonly waitsFor: string }
-  /** `ofClass`: the storage takes none of a volume in use, now or later. */
+  /** `ofClass` means that the StorageClass can never snapshot a volume in use. */
   | { readonly is: "refused"; readonly why: string; readonly ofClass: boolean };
 
-/** A storage that has not taken one by then will not; what comes after that moment may take hours. */
+/** Limits the wait for the snapshot to be taken. Becoming ready after that may take hours. */
 const TAKEN_MS = 600_000;
-/** Each driver says it in words of its own. */
+/** Each CSI driver words this error differently. */
 const IN_USE = /\b(in[- ]?use|attached|detached|mounted|unmounted|offline)\b/i;
 
-/** How a VolumeSnapshot stands. Pure. */
 export function wayOf({ metadata, status = {} }: VolumeSnapshot, now: Date): SnapshotWay {
   const { readyToUse, restoreSize: size, creationTime, error } = status;
   const { name } = metadata;
@@ -48,10 +46,10 @@ export function wayOf({ metadata, status = {} }: VolumeSnapshot, now: Date): Sna
   return { is: "refused", why: said ?? "nobody has taken it within 10 minutes", ofClass: false };
 }
 
-/** It has a name of its own, so that a controller that starts anew finds it. */
+/** The name is deterministic, so that a restarted controller finds the snapshot. */
 export const snapshotOf = ({ metadata }: Pick<MySQLBackup, "metadata">): string => jobName(metadata);
 
-/** Also of one that was never made. */
+/** Succeeds even if the snapshot was never created. */
 export const removeSnapshot = (
   kube: Pick<Kube, "delete">,
   backup: Pick<MySQLBackup, "metadata">,
@@ -60,20 +58,19 @@ export const removeSnapshot = (
 
 type Claim = Built<V1PersistentVolumeClaim>;
 
-/** Of an instance; undefined where there is none. */
 export const claimIn = ({ kube, namespace }: Context, instance: string): Promise<Claim | undefined> =>
   kube.get<Claim>({
     ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", namespace },
     name: names.dataVolume(instance),
   });
 
-/** Kubernetes notes there who has made the volume. */
+/** The annotations in which Kubernetes records a volume's provisioner. */
 const DRIVERS = ["volume.kubernetes.io/storage-provisioner", "volume.beta.kubernetes.io/storage-provisioner"];
 
 const driverOf = ({ metadata }: Claim): string =>
   DRIVERS.map((name) => metadata.annotations?.[name]).find((one) => one !== undefined) ?? "";
 
-/** The VolumeSnapshotClass for a volume; else why there can be no snapshot, as a sentence. */
+/** Returns the VolumeSnapshotClass for a claim, or a message that explains why there is none. */
 export async function classFor(
   kube: Pick<Kube, "list">,
   claim: Claim,
@@ -89,7 +86,7 @@ interface Wanted {
   readonly snapshotClass: string;
 }
 
-/** Asks for one; it is taken soon after. */
+/** Creates the VolumeSnapshot object. The driver takes the snapshot asynchronously. */
 export async function takeSnapshot(
   { kube, namespace, name: cluster }: Context,
   backup: MySQLBackup,
@@ -99,7 +96,7 @@ export async function takeSnapshot(
     ...SNAPSHOT,
     metadata: {
       ...{ name: snapshotOf(backup), namespace, annotations: UNPRUNED },
-      // It has no owner: like every backup it outlives its cluster.
+      // The snapshot has no owner, because every backup outlives its cluster.
       labels: { ...clusterLabels(cluster, "backup"), [LABEL.member]: instance },
     },
     spec: {
@@ -109,12 +106,12 @@ export async function takeSnapshot(
   } as VolumeSnapshot);
 }
 
-/** An archive that has not begun by then may not for long. */
+/** An archiver that has not started by then may be blocked for a long time. */
 const ARCHIVE_MS = 300_000;
 
 /**
- * What the snapshot would be too early for, as the end of a sentence: the archive of a new store leads on
- * from what was taken after its beginning alone. Pure.
+ * Returns a `waitsFor` phrase until archiving to a new store has started. Only a snapshot taken after that
+ * can serve as the archive's base backup. Pure.
  */
 export function awaitedArchive(
   { spec, status }: Pick<MySQLCluster, "spec" | "status">,
@@ -129,10 +126,13 @@ export function awaitedArchive(
   return "the archive to begin, so that moments after the snapshot can be restored";
 }
 
-/** A driver may have learnt it since. */
+/** Snapshots are tried again after this time, because the driver may have gained support. */
 const REMEMBERED_MS = 30 * 86_400_000;
 
-/** Why a volume of this class is copied without another try; undefined = it is tried. Pure. */
+/**
+ * Returns why this class falls back to a clone without trying a snapshot, or undefined if one should be
+ * tried. Pure.
+ */
 export function knownRefusal(
   known: NoSnapshots | undefined,
   storageClass: string | undefined,

@@ -1,4 +1,4 @@
-/** `method: snapshot`, with the parts of Kubernetes' CSI controllers played. */
+/** Tests `method: snapshot` with the CSI controllers simulated. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { GOOD_RESULT, PlayedBackups, STORES } from "../../../testkit/controller/playedBackups";
 import type { KubeObject } from "../../../kube/objects";
@@ -10,7 +10,7 @@ const DRIVER = "disks.example.com";
 const NAME = "nightly-00000001";
 const now = new Date("2026-11-21T12:00:00Z");
 
-describe("how a VolumeSnapshot stands", () => {
+describe("evaluateVolumeSnapshot", () => {
   const old = "2026-11-21T11:40:00Z";
   const young = "2026-11-21T11:59:00Z";
   const taken = { creationTime: old };
@@ -40,7 +40,7 @@ describe("how a VolumeSnapshot stands", () => {
   });
 });
 
-test("what a storage refuses is remembered for its class, and for a month", () => {
+test("remembers a snapshot limitation per StorageClass for 30 days", () => {
   const known = { storageClass: "fast", since: "2026-11-01T00:00:00Z" };
   expect(knownRefusal(known, "fast", now)).toMatch(/^StorageClass fast takes no snapshot/);
   expect(knownRefusal(known, "other", now)).toBeUndefined();
@@ -52,14 +52,14 @@ test.each([
   ["that has begun", {}, { archiveLag: "7s" }, false],
   ["that is off", { archive: { enabled: false } }, {}, false],
   ["in another store", { archive: { store: "disk" } }, {}, false],
-])("the archive %s is awaited, or not", (_, more, backup, isAwaited) => {
+])("a snapshot %s", (_, more, backup, isAwaited) => {
   const cluster = { spec: { backup: { ...STORES, ...more } }, status: { backup } };
   const asked = { metadata: { name: "nightly", namespace: "retail", creationTimestamp: now.toISOString() } };
   const awaited = awaitedArchive(cluster, asked, { store: "main", now });
   expect(awaited !== undefined).toBe(isAwaited);
 });
 
-describe("a MySQLBackup", () => {
+describe("a snapshot backup", () => {
   let w: PlayedBackups;
   beforeEach(async () => {
     w = new PlayedBackups();
@@ -81,7 +81,7 @@ describe("a MySQLBackup", () => {
       ?.spec;
   const ready = { readyToUse: true, creationTime: "2026-11-21T12:00:00Z", restoreSize: "12Gi" };
 
-  test("is a VolumeSnapshot of a replica's volume, which a mysqld has opened", async () => {
+  test("snapshots a replica's volume, verifies it, and fails if the snapshot is later deleted", async () => {
     w.ask("nightly", { method: "snapshot" });
     await w.run();
     expect(taken()).toMatchObject({
@@ -118,7 +118,7 @@ describe("a MySQLBackup", () => {
     expect(w.jobs().map((one) => w.configOf(one)["path"])).toEqual([w.backup("nightly")?.status?.path]);
   });
 
-  test("is a copy where the storage takes none of a volume in use; the next one does not ask again", async () => {
+  test("falls back to a clone if a volume in use cannot be snapshotted, and remembers that for the next backup", async () => {
     w.ask("nightly", { method: "snapshot" });
     await w.run();
     become({ error: { message: "volume is in use" } });
@@ -138,7 +138,7 @@ describe("a MySQLBackup", () => {
     expect(w.backup("second")?.status?.noSnapshot).toMatch(/^StorageClass fast takes no snapshot/);
   });
 
-  test("waits until the archive has begun, which leads on from later snapshots alone", async () => {
+  test("waits up to five minutes for archiving to start", async () => {
     w.change({ backup: STORES });
     w.ask("nightly", { method: "snapshot" });
     await w.run();
@@ -151,7 +151,7 @@ describe("a MySQLBackup", () => {
     expect(taken()).toBeDefined();
   });
 
-  test("that fails leaves no VolumeSnapshot", async () => {
+  test("deletes its VolumeSnapshot when verification fails", async () => {
     w.ask("nightly", { method: "snapshot" });
     await w.run();
     become(ready);
@@ -163,7 +163,7 @@ describe("a MySQLBackup", () => {
     expect(taken()).toBeUndefined();
   });
 
-  test("is refused where there is no VolumeSnapshotClass for the volume", async () => {
+  test("fails when the volume has no VolumeSnapshotClass", async () => {
     w.kube.objects.delete("VolumeSnapshotClass fast-snapshots");
     w.ask("nightly", { method: "snapshot" });
     await w.run();

@@ -19,7 +19,7 @@ const primary = one("shop-0", { role: "primary" });
 const learner = (name: string, status: Partial<MemberStatus> = {}) =>
   one(name, { role: "learner", ...status }, { kind: "learner", group: "eu" });
 
-describe("who is copied", () => {
+describe("backup source selection chooses", () => {
   test.each<[string, ObservedInstance[], string | number | undefined, string]>([
     ["a replica", [primary, one("shop-1"), one("shop-2")], undefined, "shop-1 (replica)"],
     [
@@ -49,7 +49,7 @@ describe("who is copied", () => {
   });
 });
 
-describe("what it waits for", () => {
+describe("backup source selection waits when", () => {
   test.each<[string, ObservedInstance[], string | number | undefined, RegExp]>([
     [
       "not the primary while there are others",
@@ -80,7 +80,7 @@ describe("what it waits for", () => {
   });
 });
 
-describe("the volume of the copy", () => {
+describe("the scratch volume", () => {
   const GIB = 2 ** 30;
   const full = (used: number, total: number, ownBytes?: number) =>
     one("shop-1", {
@@ -96,7 +96,7 @@ describe("the volume of the copy", () => {
     ["nobody knows", undefined, 120],
   ])("%s", (_, source, expected) => expect(sizeInGib(large, source)).toBe(expected));
 
-  test("is of the class of the data volumes, unless another is named", () => {
+  test("uses the data volumes' StorageClass unless another is specified", () => {
     const classOf = (spec: Parameters<typeof sample>[0]) =>
       scratchVolume(sample(spec), undefined).ephemeral?.volumeClaimTemplate?.spec.storageClassName;
     expect(classOf({})).toBeUndefined();

@@ -1,4 +1,4 @@
-/** Whose data are copied, by what the members say of themselves. Pure. */
+/** Chooses the member to back up from the statuses that the members report. Pure. */
 import { MYSQL_PORT } from "../../../api/wire/agent";
 import type { MySQLBackupSpec } from "../../../api/kinds/mysqlbackup";
 import { names } from "../../../api/kinds/names";
@@ -8,18 +8,18 @@ import { isOpen } from "../../cluster/members/leadership";
 
 export interface Source {
   readonly name: string;
-  /** UID of its pod: another pod of the same name is another source. */
+  /** The pod's UID. A replacement pod with the same name is a different source. */
   readonly pod: string;
   readonly serves: "replica" | "primary";
-  /** Where its mysqld lets the cluster's own in. */
+  /** The port on which mysqld accepts connections from the cluster's own pods. */
   readonly port: number;
 }
 
 export type Choice = Source | { readonly waitsFor: string };
 
 /**
- * A replica that follows, the closest one first; the primary only where there is no other member with data,
- * or where somebody asks for it. `from`: replica, primary, or an ordinal.
+ * Chooses the healthy replica with the least lag. The primary is used only on request or when no other member
+ * holds data. `from` is "replica", "primary" or an ordinal.
  */
 export function chooseSource(
   cluster: Cluster,
@@ -28,7 +28,7 @@ export function chooseSource(
 ): Choice {
   const members = instances.filter(({ wanted, kind }) => wanted && kind !== "witness");
   const copying = members.find(({ member }) => member?.mysqld === "cloning");
-  // One server gives one copy at a time, and a member without data needs it more.
+  // A server can donate only one clone at a time, and a member without data takes priority.
   if (copying) return { waitsFor: `${copying.name} to have its copy of the data` };
   const asked = String(from ?? cluster.spec.backup?.from ?? "replica");
   if (asked === "primary") return only(members.find(isPrimary), "a primary that is open");
@@ -43,7 +43,7 @@ export function chooseSource(
   return { waitsFor: `a replica that follows (${each}); from: primary reads the primary` };
 }
 
-/** This one again, as long as it is well: undefined = it is not. */
+/** Returns the named member as a source, or undefined if it is not healthy. */
 export function sameSource(instances: readonly ObservedInstance[], name: string): Source | undefined {
   const found = instances.find((one) => one.name === name);
   if (!found || (!isPrimary(found) && faultOf(found, Infinity) !== undefined)) return undefined;
@@ -69,7 +69,7 @@ function sourceOf(instance: ObservedInstance): Source {
   return { name, pod: pod?.uid ?? "", serves: isPrimary(instance) ? "primary" : "replica", port };
 }
 
-/** Why its data are not those to keep, as the end of a sentence; undefined = they are. */
+/** Returns why a member cannot be backed up, as text that follows its name, or undefined if it can. */
 function faultOf(instance: ObservedInstance, maxLagMs: number): string | undefined {
   const { member, pod } = instance;
   if (pod?.terminating === true) return "is going down";

@@ -1,4 +1,4 @@
-/** MySQLBackupStores: whether they answer, and what they hold. */
+/** Tests the periodic health check of MySQLBackupStores. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLBackupStore } from "../../../api/kinds/mysqlbackupstore";
 import { PlayedBackups } from "../../../testkit/controller/playedBackups";
@@ -16,7 +16,7 @@ beforeEach(async () => {
 });
 const status = () => (w.kube.find("MySQLBackupStore platform/main") as unknown as MySQLBackupStore).status;
 
-test("a small Job counts what is there", async () => {
+test("counts a store's backups and size with a Job", async () => {
   expect(status()).toMatchObject({ phase: "Checking", location: "s3://all/prod" });
   expect(w.configOf(w.jobs()[0])).toEqual({
     store: { kind: "s3", bucket: "all", prefix: "prod", credentials: "/etc/porpoise/store" },
@@ -31,7 +31,7 @@ test("a small Job counts what is there", async () => {
   expect(w.jobs()).toEqual([]);
 });
 
-test("one that does not answer says why, and is asked again in five minutes", async () => {
+test("reports why a store is unreachable and checks again after five minutes", async () => {
   w.startJobs();
   w.end(JOB, { error: "no bucket all." }, 1);
   await w.sweep();

@@ -1,4 +1,4 @@
-/** MySQLBackupStores: a small Job looks at each once an hour, whether it answers and what it holds. */
+/** Runs a small Job every hour to check that each MySQLBackupStore is reachable and to count its backups. */
 import type { ListResult, StoreJobConfig } from "../../../api/wire/backups";
 import { GOOD, setCondition, type Condition, type Observed } from "../../../api/kinds/conditions";
 import { LABEL, MANAGER } from "../../../api/kinds/labels";
@@ -26,10 +26,10 @@ type Store = MySQLBackupStore & KubeObject;
 type Counted = Exclude<ListResult, { readonly error: string }>;
 
 const HOUR_MS = 3_600_000;
-/** One that did not answer is asked again sooner. */
+/** An unreachable store is checked again sooner. */
 const AGAIN_MS = 300_000;
 const LOOK_MS = 3_000;
-/** To list millions of objects takes minutes. */
+/** Listing millions of objects takes minutes. */
 const DEADLINE_SECONDS = 900;
 
 export const survey = (ports: LoopPorts, settings: Settings): LoopKind<Store> => ({
@@ -39,7 +39,7 @@ export const survey = (ports: LoopPorts, settings: Settings): LoopKind<Store> =>
   run: async (store, now) => (isDue(store, now) ? look(ports, settings, store, now) : undefined),
 });
 
-/** Whether it has changed, or was looked at too long ago. */
+/** A check is due when the store has changed or the last check is too old. */
 export function isDue({ metadata, status }: Store, now: Date): boolean {
   if (metadata.deletionTimestamp !== undefined) return false;
   const { phase, checkedAt = "", observedGeneration } = status ?? {};
@@ -58,7 +58,7 @@ async function look(
   const { allowedNamespaces: _allowed, ...place } = spec;
   const config: StoreJobConfig = { store: configOf(place) };
   const input: JobInput = {
-    // Another generation is another question.
+    // Each generation of the spec gets its own Job.
     name: `${jobName(metadata)}-${metadata.generation ?? 1}`,
     namespace: metadata.namespace,
     labels: { [LABEL.managedBy]: MANAGER, [LABEL.component]: "survey" },
@@ -89,7 +89,7 @@ async function lookAtStore(
   }
 }
 
-/** The status after a look. What was counted before stays until it is counted anew. Pure. */
+/** The previous counts remain in the status until a check replaces them. Pure. */
 export function surveyed(
   { metadata, spec, status = {} }: Store,
   seen: SeenJob<Counted>,
@@ -120,7 +120,7 @@ export function surveyed(
       ...told({ status: "False", reason: "Unreachable", message }),
     };
   }
-  // What was seen of it last holds while it is looked at again.
+  // The previous result remains valid while the store is checked again.
   const isKnown = status.phase !== undefined && status.observedGeneration === metadata.generation;
   const isHindered = seen.is === "waiting" && seen.isHindered;
   if (isKnown && !isHindered) return status;
@@ -128,7 +128,9 @@ export function surveyed(
   return { ...known, phase: "Checking", ...told({ status: "Unknown", reason: "Checking", message }) };
 }
 
-/** What kept its pod from starting is gone with the pod. */
+/**
+ * Kubernetes deletes the pod of a timed-out Job, so only the stored condition still shows what blocked it.
+ */
 const saidIn = ({ conditions = [] }: MySQLBackupStoreStatus): string => {
   const { message = "" } = conditions.find(({ type }) => type === "Ready") ?? {};
   return message.startsWith("Waits for") ? message : "";

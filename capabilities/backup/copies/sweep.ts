@@ -1,6 +1,5 @@
 /**
- * Looks at all MySQLBackups: what is open, deleted or over, what each schedule has made, and which stores are
- * to be counted.
+ * Sweeps all MySQLBackups for unfinished, deleted and expired ones, and triggers schedules and store checks.
  */
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { formatProblem } from "../../../api/kinds/problem";
@@ -19,7 +18,7 @@ import { survey } from "./survey";
 
 type Backup = MySQLBackup & KubeObject;
 
-/** What is done about backups outside of their clusters' runs. */
+/** Runs the backup tasks that are independent of a cluster's reconcile. */
 export class BackupSweeps {
   readonly removals;
   readonly schedules;
@@ -37,7 +36,7 @@ export class BackupSweeps {
     this.lost = new LostSnapshots(ports, settings, known.book);
   }
 
-  /** @returns the keys of clusters that have something to do */
+  /** Returns the keys of the clusters that need a reconcile. */
   async sweep(now: Date): Promise<readonly string[]> {
     const { kube, log } = this.ports;
     const { open, book } = this.known;
@@ -63,8 +62,7 @@ export class BackupSweeps {
   }
 
   /**
-   * The last good one of a cluster stays, and what its archive begins with: without it nothing could be
-   * restored.
+   * Keeps a cluster's last successful backup and the archive's base backups, because restores depend on them.
    */
   private async expire(
     store: Pick<RecordStore<Backup>, "kube" | "log" | "now">,

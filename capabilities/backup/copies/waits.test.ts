@@ -1,6 +1,6 @@
 /**
- * Whatever a backup, a schedule or a store waits for, its own status says so in words that a person can act
- * on, half a minute later at the latest, and nowhere that nothing has gone wrong.
+ * A blocked backup, schedule or store must report an actionable cause in its own status within 30 seconds,
+ * and no condition may claim that there are no errors.
  */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLBackupSpec } from "../../../api/kinds/mysqlbackup";
@@ -30,7 +30,7 @@ const shared = (own: object) => () => {
 };
 const member = (name: string, change: object): void =>
   void w.agents.members.set(name, { ...w.agents.members.get(name)!, ...change });
-/** The API server will not take a Job. */
+/** Makes the API server reject Jobs. */
 const refusesJobs = (why: string) => () => {
   const create = w.kube.create.bind(w.kube);
   w.kube.create = async (object) => {
@@ -38,7 +38,7 @@ const refusesJobs = (why: string) => () => {
     return create(object);
   };
 };
-/** Kubernetes says this of what the Job of the backup makes. */
+/** The event that the simulated Kubernetes emits about the backup's Job or pod. */
 let told: { kind: "Job" | "Pod"; reason: string; message: string } | undefined;
 const says = (kind: "Job" | "Pod", reason: string, message: string) => () =>
   void (told = { kind, reason, message });
@@ -69,7 +69,7 @@ function kubernetes(): void {
   });
 }
 
-describe("a MySQLBackup", () => {
+describe("a blocked MySQLBackup", () => {
   beforeEach(() => void (told = undefined));
   const nobody = (): void => undefined;
 
@@ -125,7 +125,7 @@ describe("a MySQLBackup", () => {
       {},
       /^its pod \S+: maximum storage usage per PersistentVolumeClaim is 11Gi, but request is 12Gi\. Raise the limit\.$/,
     ],
-  ])("%s", async (_, arrange, own, waitsFor) => {
+  ])("reports %s", async (_, arrange, own, waitsFor) => {
     arrange();
     w.serve(["shop-0", "shop-1", "shop-2"]);
     arrange();
@@ -146,20 +146,20 @@ describe("a MySQLBackup", () => {
       ["Complete", "False", expect.stringMatching(waitsFor)],
       ["Failed", "False", expect.stringMatching(waitsFor)],
     ]);
-    // Whoever is behind it learns as much.
+    // A backup that is queued behind it reports the same cause.
     const [words = ""] =
       /[\w ]{12,}/.exec(conditions[0]?.message.replace(/^Waits for (its pod \S+: )?/, "") ?? "") ?? [];
     expect(w.state("second")).toContain(words);
   });
 
-  test("its cluster is not there", async () => {
+  test("reports a cluster that does not exist", async () => {
     w.kube.objects.delete("MySQLCluster retail/shop");
     w.ask("nightly");
     await w.run();
     expect(w.state("nightly")).toBe("Pending: Waits for cluster shop, which does not exist.");
   });
 
-  test("a warning about it, once", async () => {
+  test("emits one warning when only the numbers in the cause change", async () => {
     says("Job", "FailedCreate", "Error creating: exceeded quota: q, used: pods=5")();
     w.ask("nightly");
     await w.run();
@@ -174,7 +174,7 @@ describe("a MySQLBackup", () => {
     ]);
   });
 
-  test("another scratch.size reaches one that waits for its pod", async () => {
+  test("recreates its Job when scratch.size changes", async () => {
     const size = () =>
       w.jobs()[0]?.spec?.template.spec?.volumes?.find(({ name }) => name === "scratch")?.ephemeral
         ?.volumeClaimTemplate?.spec.resources?.requests?.["storage"];
@@ -192,7 +192,7 @@ describe("a MySQLBackup", () => {
     expect([before, size(), w.backup("nightly")?.status?.path]).toEqual(["12Gi", "5Gi", path]);
   });
 
-  test("its volume goes with its pod, also where those of the data stay", async () => {
+  test("uses a scratch StorageClass that deletes volumes even when the data volumes are retained", async () => {
     const storageClass = (name: string, reclaimPolicy: string) =>
       w.kube.put({
         ...{ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name } },
@@ -209,7 +209,7 @@ describe("a MySQLBackup", () => {
     expect(scratch?.storageClassName).toBe("gp3");
   });
 
-  test("a member that has just started measures its data first, for a minute at most", async () => {
+  test("waits up to a minute for a newly started member to measure its data size", async () => {
     const disk = { freeBytes: 2 ** 30, totalBytes: 100 * 2 ** 30 };
     for (const name of ["shop-1", "shop-2"]) member(name, { disk });
     w.ask("nightly");
@@ -229,7 +229,7 @@ describe("a MySQLBackupStore", () => {
       metadata: { name: "main", namespace: "retail", uid: "abcdef01-2", generation: 1 },
     });
 
-  test("a Job that is refused", async () => {
+  test("reports a rejected Job", async () => {
     refusesJobs("exceeded quota: jobs")();
     make();
     await w.sweep();
@@ -238,7 +238,7 @@ describe("a MySQLBackupStore", () => {
     );
   });
 
-  test("a pod that is refused, and what is said of it when the Job's time is over", async () => {
+  test("reports a rejected pod, and keeps that cause when the Job times out", async () => {
     make();
     await w.sweep();
     says("Job", "FailedCreate", "Error creating: violates PodSecurity")();
@@ -266,7 +266,7 @@ describe("a MySQLBackupSchedule", () => {
       metadata: { name: "hourly", namespace: "retail", uid: "s", generation: 1 },
       spec: { cluster: "shop", schedule: "0 * * * *", ...spec },
     });
-  /** The next hour comes, and what it makes. */
+  /** Advances to the next full hour and runs the schedule. */
   const anHourLater = async (): Promise<void> => {
     w.nowMs = Math.ceil(w.nowMs / 3_600_000) * 3_600_000;
     await w.sweep();
@@ -276,13 +276,13 @@ describe("a MySQLBackupSchedule", () => {
     ["one that is no time", { schedule: "0 25 * * *" }, /^spec\.schedule: Invalid value for hour: 25; got/],
     ["one that never comes", { schedule: "0 0 31 6 *" }, /never comes/],
     ["one that is suspended", { suspend: true }, /until suspend is false/],
-  ])("%s", async (_, spec, words) => {
+  ])("reports %s", async (_, spec, words) => {
     schedule(spec);
     await w.sweep();
     expect(said()).toMatch(words);
   });
 
-  test("a run that is left out, because the backup before it waits; and what became of that", async () => {
+  test("reports a run skipped because of a blocked backup, and later that backup's failure", async () => {
     schedule({ template: { store: "away", deadline: "2h" } });
     await w.sweep();
     await anHourLater();

@@ -1,12 +1,12 @@
-/** Where the pods of backups run, as `spec.backup.job.pod` says it. Pure. */
+/** Applies `spec.backup.job.pod` to the placement of backup pods. Pure. */
 import type { V1Affinity, V1PodAffinityTerm } from "@kubernetes/client-node";
 import { LABEL } from "../../../api/kinds/labels";
 import type { Cluster } from "../../cluster/cluster";
 import type { EngineInput, JobPod } from "./jobs";
 
 /**
- * Away from the instances, whose disks and CPUs serve clients, where it is asked for: a backup beside one is
- * better than none. A place that is named without a word about how strict is a wish.
+ * Keeps backup pods away from instances, whose disks and CPUs serve clients. This is opt-in, because a backup
+ * on an instance's node is better than none. A topologyKey without antiAffinity means "preferred".
  */
 function apartFrom({ metadata, spec }: Cluster, pod: JobPod): V1Affinity["podAntiAffinity"] {
   const own = pod.affinity?.podAntiAffinity as V1Affinity["podAntiAffinity"];
@@ -29,7 +29,7 @@ function apartFrom({ metadata, spec }: Cluster, pod: JobPod): V1Affinity["podAnt
       };
 }
 
-/** What of it a Job's recipe takes; nothing where nothing is said. */
+/** Returns no options if `spec.backup.job.pod` is unset. */
 export function podOfJobs(cluster: Cluster): Pick<EngineInput, "pod" | "affinity"> {
   const pod = cluster.spec.backup?.job?.pod;
   if (pod === undefined) return {};

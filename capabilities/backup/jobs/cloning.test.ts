@@ -12,7 +12,7 @@ function of(status: MySQLCluster["status"], spec = {}) {
   return cloningOf(sample(), { name: "east/old", clusterId: "id", cluster, primary, access, agents: [] });
 }
 
-test("a replica that serves is copied, and its primary is asked whether all of that is committed", () => {
+test("clones a ready replica and passes the primary's address to confirm that the data is committed", () => {
   const members = [
     { name: "old-1", role: "replica", ready: false },
     { name: "old-2", role: "replica", ready: true },
@@ -22,7 +22,7 @@ test("a replica that serves is copied, and its primary is asked whether all of t
   expect(of({})).toEqual({ waitsFor: "east/old to have a primary" });
 });
 
-test("the series before is copied by its own image; what MySQL cannot copy says how to begin", () => {
+test("clones the previous series with the source's image, and recommends a dump when cloning is impossible", () => {
   expect(of(STATUS)).not.toHaveProperty("image");
   expect(of({ ...STATUS, version: "8.4.2" })).toMatchObject({ image: "their/mysql" });
   const failure = expect.stringContaining("Begin with a dump");

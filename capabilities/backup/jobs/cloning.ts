@@ -1,4 +1,4 @@
-/** What a Job needs that copies the data of another cluster. Pure. */
+/** Configures a Job that clones another cluster. Pure. */
 import { instanceHost, names } from "../../../api/kinds/names";
 import { seriesBetween } from "../../../api/mysql/series";
 import { seriesOf } from "../../../api/mysql/versions";
@@ -12,7 +12,10 @@ import { ACCESS_FOLDER, type FoundSite } from "../../run/otherSite";
 export interface Cloning {
   readonly config: CloneConfig;
   readonly secrets: readonly PodVolumes[];
-  /** Of the other, where that is of the series before: MySQL copies within a series, and upgrades at its start. */
+  /**
+   * The source's image, if it runs the previous series. MySQL clones only within a series, and upgrades the
+   * data at startup.
+   */
   readonly image?: string;
 }
 
@@ -39,7 +42,7 @@ export function cloningOf(
   };
 }
 
-/** A replica that serves; the primary where there is none, or only its address is known. */
+/** Chooses a ready replica, or the primary if there is none or only the primary's address is known. */
 function donorOf(
   { name, cluster }: FoundSite,
   primary: NonNullable<FoundSite["primary"]>,
@@ -53,6 +56,6 @@ function donorOf(
   return { source: { instance, host, port, serves: replica ? "replica" : "primary" }, primary };
 }
 
-/** The cluster, as the pod of such a Job is made for it. */
+/** Returns the cluster with the image that the clone Job must run. */
 export const withImage = (cluster: Cluster, image: string | undefined): Cluster =>
   image === undefined ? cluster : { ...cluster, spec: { ...cluster.spec, image } };
