@@ -61,7 +61,7 @@ test("reports a store error during deletion and how to delete only the object", 
   w.startJobs();
   w.end(JOB, { error: "s3: access denied." }, 1);
   await w.sweep();
-  expect(w.events("Failed")[0]).toMatch(/is not deleted: s3: access denied\..*deletionPolicy: retain/);
+  expect(w.events("Failed")[0]).toMatch(/^Could not delete \S+: s3: access denied\..*deletionPolicy: retain/);
   expect(w.backup("nightly")).toBeDefined();
   await w.kube.patch(
     { apiVersion: "porpoise.dev/v1", kind: "MySQLBackup", name: "nightly", namespace: "retail" },
@@ -92,7 +92,7 @@ test("retries a failing deletion with growing delays and reports it in the statu
   expect(phase).toBe("Succeeded");
   expect(conditions.find(({ type }) => type === "Failed")).toMatchObject({ status: "False" });
   expect(conditions.find(({ type }) => type === "Failed")?.message).toMatch(
-    /^s3:\S+-00000001 is not deleted: read-only\. It is tried again at 2026\S+Z\. With deletionPolicy: retain/,
+    /^Could not delete s3:\S+-00000001: read-only\. Retrying at 2026\S+Z\. Set spec\.deletionPolicy: retain/,
   );
 });
 
@@ -104,7 +104,7 @@ test("reports a deletion Job that Kubernetes rejects", async () => {
   });
   deleted({ deletionPolicy: "delete" });
   await w.sweep();
-  expect(w.events("Failed")[0]).toMatch(/It waits for Kubernetes to take its Job: .*exceeded quota: jobs/);
+  expect(w.events("Failed")[0]).toMatch(/Waiting for Kubernetes to accept the Job: .*exceeded quota: jobs/);
 });
 
 test("removes the finalizer immediately in a terminating namespace and logs the remaining data", async () => {
@@ -156,7 +156,7 @@ describe("deleting a backup of a cluster in another namespace", () => {
 
   test.each([
     ["a path of another backup", ["web"], { ...DONE, path: "5e0c/base/20261121T120000Z-0000000a" }],
-    ["a cluster that does not admit it", [], DONE],
+    ["a cluster that does not allow the namespace", [], DONE],
   ])("deletes no data for %s", async (_, allowed, status) => {
     clusterWith(allowed);
     deleted({ deletionPolicy: "delete" }, status, "web");

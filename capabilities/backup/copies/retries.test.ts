@@ -26,16 +26,16 @@ test("retries a backup with growing delays and a new path each time, and then fa
     await fail();
     const failedAt = w.nowMs;
     expect(w.state("nightly")).toMatch(
-      new RegExp(`^Pending: Try ${number} failed: s3: access denied\\. Is tried again at 2026\\S+Z\\.$`),
+      new RegExp(`^Pending: Attempt ${number} failed: s3: access denied\\. Retrying at 2026\\S+Z\\.$`),
     );
     const retryAt = Date.parse(status()?.retryAt ?? "");
     pauses.push(Math.round((retryAt - failedAt) / 10_000));
     w.nowMs = retryAt - 20_000;
     await w.run();
-    expect(w.state("nightly")).toMatch(/^Pending: Try/);
+    expect(w.state("nightly")).toMatch(/^Pending: Attempt/);
     w.nowMs = retryAt;
     await w.run();
-    expect(w.state("nightly")).toMatch(/^Pending: Copies shop-1/);
+    expect(w.state("nightly")).toMatch(/^Pending: Backing up shop-1/);
   }
   expect(pauses).toEqual([3, 6]);
   await fail();
@@ -47,12 +47,12 @@ test("starts other backups while a failed backup awaits its retry", async () => 
   await fail();
   w.ask("second");
   await w.run();
-  expect(w.state("second")).toMatch(/^Pending: Copies shop-1/);
+  expect(w.state("second")).toMatch(/^Pending: Backing up shop-1/);
 });
 
 test("does not retry a backup that exceeded its deadline", async () => {
   w.startJobs();
   w.nowMs += 3_600_000;
   await w.run();
-  expect(w.state("nightly")).toBe("Failed: Not done in time.");
+  expect(w.state("nightly")).toBe("Failed: The backup exceeded its deadline.");
 });

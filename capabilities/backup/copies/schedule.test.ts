@@ -45,17 +45,22 @@ const decide = (one: MySQLBackupSchedule, own: readonly MySQLBackup[], now: Date
 
 describe("schedule timing", () => {
   test.each<[string, Partial<MySQLBackupScheduleSpec>, Date, string | undefined]>([
-    ["not before its time", {}, at("21T02:29:59"), undefined],
-    ["in time", {}, at("21T02:30:10"), "nightly-202611210230"],
-    ["late, within its deadline", { startDeadline: "2h" }, at("21T04:00:00"), "nightly-202611210230"],
-    ["too late", { startDeadline: "1h" }, at("21T04:00:00"), undefined],
+    ["creates no backup before the scheduled time", {}, at("21T02:29:59"), undefined],
+    ["creates a backup at the scheduled time", {}, at("21T02:30:10"), "nightly-202611210230"],
     [
-      "in its time zone",
+      "creates a late backup within startDeadline",
+      { startDeadline: "2h" },
+      at("21T04:00:00"),
+      "nightly-202611210230",
+    ],
+    ["skips a backup after startDeadline", { startDeadline: "1h" }, at("21T04:00:00"), undefined],
+    [
+      "uses the schedule's time zone",
       { schedule: "30 3 * * *", timeZone: "Europe/Berlin" },
       at("21T02:30:10"),
       "nightly-202611210230",
     ],
-    ["suspended", { suspend: true }, at("21T02:30:10"), undefined],
+    ["creates no backup while suspended", { suspend: true }, at("21T02:30:10"), undefined],
   ])("%s", (_, spec, now, name) => expect(decide(schedule(spec), [], now).make?.metadata.name).toBe(name));
 
   test("with immediate, creates the first backup straight away and only once", () => {
@@ -77,7 +82,8 @@ describe("schedule timing", () => {
 
   test("reports a schedule that never matches a date", () => {
     const { status } = decide(schedule({ schedule: "0 0 30 2 *" }), [], at("21T13:00:00"));
-    const message = "spec.schedule: 0 0 30 2 * never comes. Write it as 30 2 * * *.";
+    const message =
+      "spec.schedule: 0 0 30 2 * never matches a date. Use a cron expression such as 30 2 * * *.";
     expect(status).toMatchObject({
       phase: "Failed",
       conditions: [
@@ -102,7 +108,8 @@ describe("B7: missed runs do not accumulate", () => {
   test("with concurrency: forbid, skips a run with an event while the previous backup is running", () => {
     const { make, events, status } = decide(schedule(), [made(20, "Running")], at("21T02:30:10"));
     expect(make).toBeUndefined();
-    const message = "The run of 2026-11-21T02:30:00Z is left out: nightly-202611200230 is not done yet.";
+    const message =
+      "Skipped the backup scheduled for 2026-11-21T02:30:00Z: backup nightly-202611200230 has not finished.";
     expect(events).toEqual([{ reason: "Missed", message }]);
     expect(status.nextRun).toBe("2026-11-22T02:30:00Z");
   });
@@ -123,11 +130,11 @@ describe("B10: backup retention", () => {
     );
 
   test.each<[string, MySQLBackupScheduleSpec["keep"], string[]]>([
-    ["all stay without a rule", undefined, []],
-    ["by count", { last: 4 }, ["15", "16"]],
-    ["by age", { for: "3d" }, ["15", "16", "17"]],
-    ["either rule keeps one", { last: 2, for: "4d" }, ["15", "16"]],
-    ["one of each week", { weekly: 1 }, ["15", "16", "17", "18", "19"]],
+    ["keeps all backups without a rule", undefined, []],
+    ["expires backups by count", { last: 4 }, ["15", "16"]],
+    ["expires backups by age", { for: "3d" }, ["15", "16", "17"]],
+    ["keeps a backup that matches either rule", { last: 2, for: "4d" }, ["15", "16"]],
+    ["keeps one backup per week", { weekly: 1 }, ["15", "16", "17", "18", "19"]],
   ])("%s", (_, keep, names) => expect(gone(keep)).toEqual(names));
 
   test("keeps a backup with expires: never, even if it failed", () => {
@@ -149,7 +156,7 @@ describe("B10: backup retention", () => {
   test("names the expired backups in one event", () => {
     const { events } = decide(schedule({ keep: { last: 4 } }), all, at("21T02:00:00"));
     expect(events).toEqual([
-      { reason: "Expired", message: "No longer kept: nightly-202611150230, nightly-202611160230." },
+      { reason: "Expired", message: "Deleting expired backups: nightly-202611150230, nightly-202611160230." },
     ]);
   });
 });
@@ -212,7 +219,7 @@ describe("the schedule controller", () => {
 
   test.each([
     [{ schedule: "*/90 * * * *" }, /^spec\.schedule: steps cannot be greater .*; got \*\/90 \* \* \* \*\./],
-    [{ timeZone: "Europe/Berlim" }, /^spec\.timeZone: not known; got Europe\/Berlim\./],
+    [{ timeZone: "Europe/Berlim" }, /^spec\.timeZone: unknown time zone; got Europe\/Berlim\./],
   ])("reports an invalid schedule that bypassed admission: %o", async (spec, message) => {
     w.kube.put(schedule(spec, undefined));
     await w.sweep();
@@ -236,7 +243,7 @@ describe("the schedule controller", () => {
     w.kube.put({ ...open, metadata: { ...open.metadata, labels } });
     await w.sweep();
     expect(stored().status?.conditions?.[0]?.message).toBe(
-      "Makes its backups in time. The run of 2026-11-21T02:30:00Z is left out: nightly-202611200230 is not done yet.",
+      "The schedule is active. Skipped the backup scheduled for 2026-11-21T02:30:00Z: backup nightly-202611200230 has not finished.",
     );
   });
 
@@ -249,7 +256,7 @@ describe("the schedule controller", () => {
     };
     await w.sweep();
     await w.sweep();
-    const message = "nightly-202611210230 is not made: create: spec.store: no";
+    const message = "Failed to create MySQLBackup nightly-202611210230: create: spec.store: no";
     expect(w.events("Failed")).toEqual([message]);
     expect(stored().status).toMatchObject({
       ...{ phase: "Failed", nextRun: "2026-11-22T02:30:00Z" },

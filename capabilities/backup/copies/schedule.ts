@@ -52,7 +52,7 @@ export function decideSchedule(
     events: [
       ...(run?.event ? [run.event] : []),
       ...(expiry.length > 0
-        ? [{ reason: "Expired", message: `No longer kept: ${expiry.join(", ")}.` } as const]
+        ? [{ reason: "Expired", message: `Deleting expired backups: ${expiry.join(", ")}.` } as const]
         : []),
     ],
   };
@@ -80,16 +80,18 @@ function decideRun(
 ): Run {
   const { spec, status } = schedule;
   const missed = (why: string): Run => ({
-    event: { reason: "Missed", message: `The run of ${rfc3339(due)} is left out: ${why}.` },
+    event: { reason: "Missed", message: `Skipped the backup scheduled for ${rfc3339(due)}: ${why}.` },
   });
   const isFirst = status?.lastRun === undefined && spec.immediate === true;
   const lateMs = now.getTime() - due.getTime();
   if (!isFirst && lateMs > parseDurationMs(spec.startDeadline ?? START_DEADLINE))
-    return missed(`nobody was there to start it within ${spec.startDeadline ?? START_DEADLINE}`);
+    return missed(
+      `the controller did not start it within the startDeadline of ${spec.startDeadline ?? START_DEADLINE}`,
+    );
   const make = backupOf(schedule, due);
   const open = own.filter((one) => !isEnded(one) && one.metadata.name !== make.metadata.name);
   const [before] = spec.concurrency === "queue" ? open.filter((one) => !isBegun(one)) : open;
-  if (before) return missed(`${before.metadata.name} is not done yet`);
+  if (before) return missed(`backup ${before.metadata.name} has not finished`);
   return { make };
 }
 
@@ -150,7 +152,7 @@ export function saidOfLast(own: readonly MySQLBackup[]): string {
   const [last] = own.filter(isEnded).sort((a, b) => endedMs(b) - endedMs(a));
   if (last?.status?.phase !== "Failed") return "";
   const why = last.status.conditions?.find(({ type }) => type === "Failed")?.message ?? "";
-  return ` The last one, ${last.metadata.name}, has failed: ${why.slice(0, SAID_MAX)}`;
+  return ` The latest backup, ${last.metadata.name}, failed: ${why.slice(0, SAID_MAX)}`;
 }
 
 /** Returns when the last successful backup finished. */
@@ -192,14 +194,20 @@ function statusOf(
   const isSuspended = spec.suspend === true;
   const known = (status.conditions ?? []) as readonly Condition[];
   const ready: Told = isSuspended
-    ? { status: "False", reason: "Suspended", message: "Makes no backups until suspend is false." }
+    ? {
+        status: "False",
+        reason: "Suspended",
+        message: "The schedule is suspended. Set spec.suspend: false to resume backups.",
+      }
     : next
       ? {
           status: "True",
           reason: GOOD,
-          message: `Makes its backups in time.${leftOut ?? ""}${saidOfLast(own)}`,
+          message: `The schedule is active.${leftOut ?? ""}${saidOfLast(own)}`,
         }
-      : refusing(`spec.schedule: ${spec.schedule} never comes. Write it as 30 2 * * *.`);
+      : refusing(
+          `spec.schedule: ${spec.schedule} never matches a date. Use a cron expression such as 30 2 * * *.`,
+        );
   return {
     ...rest,
     phase: isSuspended ? "Suspended" : next ? "Active" : "Failed",
@@ -220,7 +228,7 @@ function conditionsWith(known: readonly Condition[], ready: Told, now: Date): re
   const isStuck = ready.reason === "Refused";
   const stalled: Told = isStuck
     ? { ...ready, status: "True" }
-    : { status: "False", reason: GOOD, message: "Nothing stands in the way." };
+    : { status: "False", reason: GOOD, message: "Nothing is blocking the schedule." };
   const all = [
     { type: "Ready", ...ready },
     { type: "Stalled", ...stalled },

@@ -116,7 +116,7 @@ export class Schedules {
       return undefined;
     } catch (error) {
       // An immediate retry would be rejected too, so leave it to the next scheduled run.
-      if (isUndone(error)) return `${backup.metadata.name} is not made: ${errorText(error)}`;
+      if (isUndone(error)) return `Failed to create MySQLBackup ${backup.metadata.name}: ${errorText(error)}`;
       throw error;
     }
   }
@@ -154,4 +154,4 @@ function clockIn({ spec }: Schedule): Clock | undefined {
 }
 
 const textOf = ({ spec }: Schedule, { field, what }: TimesFault): string =>
-  `spec.${field}: ${what}; got ${spec[field] ?? ""}. Until it is changed no backup is made.`;
+  `spec.${field}: ${what}; got ${spec[field] ?? ""}. No backups are created until this is corrected.`;

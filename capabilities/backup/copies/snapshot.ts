@@ -43,7 +43,11 @@ export function wayOf({ metadata, status = {} }: VolumeSnapshot, now: Date): Sna
   if (said !== undefined && IN_USE.test(said)) return { is: "refused", why: said, ofClass: true };
   const ageMs = now.getTime() - (Date.parse(metadata.creationTimestamp ?? "") || now.getTime());
   if (ageMs < TAKEN_MS) return { is: "under way", waitsFor };
-  return { is: "refused", why: said ?? "nobody has taken it within 10 minutes", ofClass: false };
+  return {
+    is: "refused",
+    why: said ?? "the storage driver did not take it within 10 minutes",
+    ofClass: false,
+  };
 }
 
 /** The name is deterministic, so that a restarted controller finds the snapshot. */
@@ -77,7 +81,7 @@ export async function classFor(
 ): Promise<{ readonly name: string } | { readonly refusal: string }> {
   const found = await findSnapshotClass(kube, driverOf(claim));
   if (!("refusal" in found)) return found;
-  return { refusal: `spec.method: ${found.refusal}; got snapshot. Mend that, or use clone.` };
+  return { refusal: `spec.method: ${found.refusal}; got snapshot. Set up volume snapshots, or use clone.` };
 }
 
 interface Wanted {
@@ -123,7 +127,7 @@ export function awaitedArchive(
   const ageMs = now.getTime() - Date.parse(metadata.creationTimestamp ?? "");
   if (!archive || !isSameStore || status?.backup?.archiveLag !== undefined || !(ageMs < ARCHIVE_MS))
     return undefined;
-  return "the archive to begin, so that moments after the snapshot can be restored";
+  return "binary log archiving to start, so that the snapshot can be used for point-in-time recovery";
 }
 
 /** Snapshots are tried again after this time, because the driver may have gained support. */
@@ -140,7 +144,7 @@ export function knownRefusal(
 ): string | undefined {
   if (!known || known.storageClass !== (storageClass ?? "")) return undefined;
   if (now.getTime() - Date.parse(known.since ?? "") > REMEMBERED_MS) return undefined;
-  return `${classText(storageClass)} takes no snapshot of a volume in use.`;
+  return `${classText(storageClass)} cannot snapshot a volume in use.`;
 }
 
 export const noSnapshots = (storageClass: string | undefined, now: Date): NoSnapshots => ({
@@ -149,4 +153,4 @@ export const noSnapshots = (storageClass: string | undefined, now: Date): NoSnap
 });
 
 export const classText = (name: string | undefined): string =>
-  name === undefined || name === "" ? "Its storage" : `StorageClass ${name}`;
+  name === undefined || name === "" ? "The storage driver" : `StorageClass ${name}`;

@@ -16,23 +16,33 @@ describe("evaluateVolumeSnapshot", () => {
   const taken = { creationTime: old };
   const inUse = { message: "rpc error: code = FailedPrecondition desc = volume pvc-1 is in use" };
   const cases: readonly [string, string, VolumeSnapshot["status"], object][] = [
-    ["just asked for", young, undefined, { is: "under way" }],
-    ["taken, and still on its way to the storage", old, taken, { is: "under way" }],
+    ["waits for a new snapshot", young, undefined, { is: "under way" }],
+    ["waits for a snapshot that is taken but not ready", old, taken, { is: "under way" }],
     [
-      "ready",
+      "returns the size of a ready snapshot",
       old,
       { ...taken, readyToUse: true, restoreSize: "10Gi" },
       { is: "ready", snapshot: { size: "10Gi" } },
     ],
-    ["refused, since the volume is in use", young, { error: inUse }, { is: "refused", ofClass: true }],
-    ["another error, which may pass", young, { error: { message: "throttled" } }, { is: "under way" }],
     [
-      "another error for 20 minutes",
+      "gives up immediately when the volume is in use",
+      young,
+      { error: inUse },
+      { is: "refused", ofClass: true },
+    ],
+    [
+      "waits after an error that may be transient",
+      young,
+      { error: { message: "throttled" } },
+      { is: "under way" },
+    ],
+    [
+      "gives up when an error has persisted for 20 minutes",
       old,
       { error: { message: "throttled" } },
       { is: "refused", ofClass: false },
     ],
-    ["nobody takes it", old, {}, { is: "refused", ofClass: false }],
+    ["gives up when the driver never takes the snapshot", old, {}, { is: "refused", ofClass: false }],
   ];
   test.each(cases)("%s", (_, creationTimestamp, status, expected) => {
     const snapshot = { ...SNAPSHOT, metadata: { name: "x", namespace: "retail", creationTimestamp }, status };
@@ -42,16 +52,16 @@ describe("evaluateVolumeSnapshot", () => {
 
 test("remembers a snapshot limitation per StorageClass for 30 days", () => {
   const known = { storageClass: "fast", since: "2026-11-01T00:00:00Z" };
-  expect(knownRefusal(known, "fast", now)).toMatch(/^StorageClass fast takes no snapshot/);
+  expect(knownRefusal(known, "fast", now)).toMatch(/^StorageClass fast cannot snapshot/);
   expect(knownRefusal(known, "other", now)).toBeUndefined();
   expect(knownRefusal(known, "fast", new Date("2026-12-02T00:00:00Z"))).toBeUndefined();
 });
 
 test.each([
-  ["of a new store", {}, { archiveLag: undefined }, true],
-  ["that has begun", {}, { archiveLag: "7s" }, false],
-  ["that is off", { archive: { enabled: false } }, {}, false],
-  ["in another store", { archive: { store: "disk" } }, {}, false],
+  ["waits for the archive of a new store", {}, { archiveLag: undefined }, true],
+  ["does not wait for an archive that has started", {}, { archiveLag: "7s" }, false],
+  ["does not wait for a disabled archive", { archive: { enabled: false } }, {}, false],
+  ["does not wait for an archive in another store", { archive: { store: "disk" } }, {}, false],
 ])("a snapshot %s", (_, more, backup, isAwaited) => {
   const cluster = { spec: { backup: { ...STORES, ...more } }, status: { backup } };
   const asked = { metadata: { name: "nightly", namespace: "retail", creationTimestamp: now.toISOString() } };
@@ -114,7 +124,9 @@ describe("a snapshot backup", () => {
     w.kube.objects.delete(`VolumeSnapshot retail/${NAME}`);
     w.nowMs += 600_000;
     await w.sweep();
-    expect(w.state("nightly")).toMatch(/^Failed: VolumeSnapshot \S+ is gone: somebody has deleted it/);
+    expect(w.state("nightly")).toMatch(
+      /^Failed: VolumeSnapshot \S+ was deleted, so this backup can no longer be restored/,
+    );
     expect(w.jobs().map((one) => w.configOf(one)["path"])).toEqual([w.backup("nightly")?.status?.path]);
   });
 
@@ -129,13 +141,13 @@ describe("a snapshot backup", () => {
     w.end(NAME, GOOD_RESULT);
     await w.run();
     expect(w.state("nightly")).toMatch(
-      /A copy, and no snapshot: StorageClass fast takes no snapshot of a volume in use/,
+      /Used method clone instead of snapshot: StorageClass fast cannot snapshot a volume in use/,
     );
     expect(w.cluster().status?.backup?.noSnapshots).toMatchObject({ storageClass: "fast" });
     w.ask("second", { method: "snapshot" });
     await w.run();
     expect(w.kube.all("VolumeSnapshot")).toEqual([]);
-    expect(w.backup("second")?.status?.noSnapshot).toMatch(/^StorageClass fast takes no snapshot/);
+    expect(w.backup("second")?.status?.noSnapshot).toMatch(/^StorageClass fast cannot snapshot/);
   });
 
   test("waits up to five minutes for archiving to start", async () => {
@@ -143,7 +155,7 @@ describe("a snapshot backup", () => {
     w.ask("nightly", { method: "snapshot" });
     await w.run();
     expect(w.state("nightly")).toBe(
-      "Pending: Waits for the archive to begin, so that moments after the snapshot can be restored.",
+      "Pending: Waiting for binary log archiving to start, so that the snapshot can be used for point-in-time recovery.",
     );
     expect(w.kube.all("VolumeSnapshot")).toEqual([]);
     w.nowMs += 300_000;
@@ -168,7 +180,7 @@ describe("a snapshot backup", () => {
     w.ask("nightly", { method: "snapshot" });
     await w.run();
     expect(w.state("nightly")).toBe(
-      `Failed: spec.method: no VolumeSnapshotClass is for ${DRIVER}; got snapshot. Mend that, or use clone.`,
+      `Failed: spec.method: no VolumeSnapshotClass exists for ${DRIVER}; got snapshot. Set up volume snapshots, or use clone.`,
     );
     expect(w.kube.all("VolumeSnapshot")).toEqual([]);
   });

@@ -21,27 +21,27 @@ const learner = (name: string, status: Partial<MemberStatus> = {}) =>
 
 describe("backup source selection chooses", () => {
   test.each<[string, ObservedInstance[], string | number | undefined, string]>([
-    ["a replica", [primary, one("shop-1"), one("shop-2")], undefined, "shop-1 (replica)"],
+    ["a replica by default", [primary, one("shop-1"), one("shop-2")], undefined, "shop-1 (replica)"],
     [
-      "the closest",
+      "the replica with the least lag",
       [primary, one("shop-1", { lagMs: 900 }), one("shop-2", { lagMs: 5 })],
       undefined,
       "shop-2 (replica)",
     ],
     [
-      "a read replica where no other is well",
+      "a read replica when no voting replica is healthy",
       [primary, one("shop-1", null), learner("shop-eu-0")],
       undefined,
       "shop-eu-0 (replica)",
     ],
     ["the only instance", [primary], undefined, "shop-0 (primary)"],
     [
-      "the primary next to a witness",
+      "the primary when the only other member is a witness",
       [primary, one("shop-witness", {}, { kind: "witness" })],
       "replica",
       "shop-0 (primary)",
     ],
-    ["who is named", [primary, one("shop-1"), one("shop-2")], 2, "shop-2 (replica)"],
+    ["a replica by its ordinal", [primary, one("shop-1"), one("shop-2")], 2, "shop-2 (replica)"],
     ["the primary by its ordinal", [primary, one("shop-1")], "0", "shop-0 (primary)"],
   ])("%s", (_, instances, from, expected) => {
     const found = chooseSource(cluster, instances, from);
@@ -52,28 +52,43 @@ describe("backup source selection chooses", () => {
 describe("backup source selection waits when", () => {
   test.each<[string, ObservedInstance[], string | number | undefined, RegExp]>([
     [
-      "not the primary while there are others",
+      "the only replica is lagging",
       [primary, one("shop-1", { lagMs: 60_000 })],
       undefined,
-      /^a replica that follows \(shop-1 lags\); from: primary/,
+      /^a healthy replica \(shop-1 is lagging\)\. To back up the primary instead, use spec\.from: primary/,
     ],
-    ["diverged", [primary, one("shop-1", { errant: "a:1" })], undefined, /shop-1 has diverged/],
-    ["delayed", [primary, learner("shop-late-0", { delayMs: 3_600_000 })], undefined, /is behind on purpose/],
-    ["silent", [primary, one("shop-1", null)], undefined, /shop-1 does not answer/],
     [
-      "going down",
+      "the only replica has diverged",
+      [primary, one("shop-1", { errant: "a:1" })],
+      undefined,
+      /shop-1 has errant transactions/,
+    ],
+    [
+      "the only replica is delayed",
+      [primary, learner("shop-late-0", { delayMs: 3_600_000 })],
+      undefined,
+      /is a delayed replica/,
+    ],
+    [
+      "the only replica is unresponsive",
+      [primary, one("shop-1", null)],
+      undefined,
+      /shop-1 is not responding/,
+    ],
+    [
+      "the only replica is terminating",
       [primary, one("shop-1", {}, { pod: { uid: "x", terminating: true } })],
       undefined,
-      /is going down/,
+      /is terminating/,
     ],
     [
-      "a member is being copied",
+      "a member is cloning",
       [primary, one("shop-1"), one("shop-2", { mysqld: "cloning" })],
       undefined,
-      /^shop-2 to have its copy/,
+      /^shop-2 to finish cloning/,
     ],
-    ["nobody of that name", [primary, one("shop-1")], 7, /^shop-7, which does not exist/],
-    ["no primary", [one("shop-1")], "primary", /^a primary that is open/],
+    ["the requested member does not exist", [primary, one("shop-1")], 7, /^shop-7, which does not exist/],
+    ["the primary is requested but there is none", [one("shop-1")], "primary", /^a writable primary/],
   ])("%s", (_, instances, from, expected) => {
     const found = chooseSource(cluster, instances, from);
     expect("waitsFor" in found && found.waitsFor).toMatch(expected);
@@ -88,12 +103,12 @@ describe("the scratch volume", () => {
     });
   const large = sample({ storage: { size: "100Gi" } });
   test.each<[string, ObservedInstance | undefined, number]>([
-    ["1.2 times what is in use", full(40, 100), 48],
-    ["no less than mysqld needs", full(0.1, 100), 2],
-    ["a folder of a larger disk: what was asked for", full(900, 1_000), 120],
-    ["the same, where the agent knows its own part", full(900, 1_000, 10 * GIB), 12],
-    ["a volume that somebody has enlarged", full(300, 500, 300 * GIB), 360],
-    ["nobody knows", undefined, 120],
+    ["is 1.2 times the used space", full(40, 100), 48],
+    ["is at least as large as mysqld needs", full(0.1, 100), 2],
+    ["is based on the requested size when the source shares a larger disk", full(900, 1_000), 120],
+    ["is based on the measured data size when the agent reports it", full(900, 1_000, 10 * GIB), 12],
+    ["fits the data of a manually expanded volume", full(300, 500, 300 * GIB), 360],
+    ["is based on the requested size when disk usage is unknown", undefined, 120],
   ])("%s", (_, source, expected) => expect(sizeInGib(large, source)).toBe(expected));
 
   test("uses the data volumes' StorageClass unless another is specified", () => {

@@ -29,18 +29,20 @@ export function chooseSource(
   const members = instances.filter(({ wanted, kind }) => wanted && kind !== "witness");
   const copying = members.find(({ member }) => member?.mysqld === "cloning");
   // A server can donate only one clone at a time, and a member without data takes priority.
-  if (copying) return { waitsFor: `${copying.name} to have its copy of the data` };
+  if (copying) return { waitsFor: `${copying.name} to finish cloning` };
   const asked = String(from ?? cluster.spec.backup?.from ?? "replica");
-  if (asked === "primary") return only(members.find(isPrimary), "a primary that is open");
+  if (asked === "primary") return only(members.find(isPrimary), "a writable primary");
   if (asked !== "replica") return named(members, names.instance(cluster.metadata.name, Number(asked)));
   const others = members.filter((one) => !isPrimary(one));
-  if (members.length === 1) return only(members.find(isPrimary), "a primary that is open");
+  if (members.length === 1) return only(members.find(isPrimary), "a writable primary");
   const [best] = others
     .filter((one) => faultOf(one, lagMaxMs(cluster)) === undefined)
     .sort((a, b) => Number(a.kind === "learner") - Number(b.kind === "learner") || lagOf(a) - lagOf(b));
   if (best) return sourceOf(best);
-  const each = others.map((one) => `${one.name} ${faultOf(one, lagMaxMs(cluster)) ?? "is well"}`).join("; ");
-  return { waitsFor: `a replica that follows (${each}); from: primary reads the primary` };
+  const each = others
+    .map((one) => `${one.name} ${faultOf(one, lagMaxMs(cluster)) ?? "is healthy"}`)
+    .join("; ");
+  return { waitsFor: `a healthy replica (${each}). To back up the primary instead, use spec.from: primary` };
 }
 
 /** Returns the named member as a source, or undefined if it is not healthy. */
@@ -72,10 +74,10 @@ function sourceOf(instance: ObservedInstance): Source {
 /** Returns why a member cannot be backed up, as text that follows its name, or undefined if it can. */
 function faultOf(instance: ObservedInstance, maxLagMs: number): string | undefined {
   const { member, pod } = instance;
-  if (pod?.terminating === true) return "is going down";
-  if (!member) return `does not answer (${doing(instance)})`;
-  if (member.errant !== "") return "has diverged";
-  if (member.delayMs !== undefined) return "is behind on purpose";
-  if (member.mysqld !== "running" || !member.ready) return `does not follow (${doing(instance)})`;
-  return lagOf(instance) > maxLagMs ? "lags" : undefined;
+  if (pod?.terminating === true) return "is terminating";
+  if (!member) return `is not responding (${doing(instance)})`;
+  if (member.errant !== "") return "has errant transactions";
+  if (member.delayMs !== undefined) return "is a delayed replica";
+  if (member.mysqld !== "running" || !member.ready) return `is not ready (${doing(instance)})`;
+  return lagOf(instance) > maxLagMs ? "is lagging" : undefined;
 }

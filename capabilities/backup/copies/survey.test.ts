@@ -26,7 +26,7 @@ test("counts a store's backups and size with a Job", async () => {
   await w.sweep();
   expect(status()).toMatchObject({ phase: "Ready", backups: 12, size: "120Gi" });
   expect(status()?.conditions).toMatchObject([
-    { type: "Ready", status: "True", message: "s3://all/prod holds 12 backups, 120Gi in all." },
+    { type: "Ready", status: "True", message: "s3://all/prod contains 12 backups and uses 120Gi in total." },
   ]);
   expect(w.jobs()).toEqual([]);
 });
@@ -37,7 +37,7 @@ test("reports why a store is unreachable and checks again after five minutes", a
   await w.sweep();
   expect(status()).toMatchObject({
     phase: "Unreachable",
-    conditions: [{ message: "s3://all/prod: no bucket all." }],
+    conditions: [{ message: "Failed to check s3://all/prod: no bucket all." }],
   });
   await w.sweep();
   expect(w.jobs()).toEqual([]);
@@ -47,7 +47,20 @@ test("reports why a store is unreachable and checks again after five minutes", a
   expect(status()?.phase).toBe("Unreachable");
 });
 
-test("one that answered is asked again in an hour, and at once when it changes", async () => {
+test("keeps the blocker that release 0.3.0 recorded when the check times out", async () => {
+  const message = "Waits for Kubernetes to make its pod: violates PodSecurity.";
+  const conditions = [{ type: "Ready", status: "Unknown", reason: "Checking", message }];
+  w.kube.put({
+    ...w.kube.find("MySQLBackupStore platform/main"),
+    status: { ...status(), conditions },
+  } as never);
+  const timedOut = [{ type: "Failed", status: "True", reason: "DeadlineExceeded" }];
+  w.kube.put({ ...w.jobs()[0], status: { conditions: timedOut } } as never);
+  await w.sweep();
+  expect(status()?.conditions?.[0]?.message).toContain(`exceeded its deadline. Last status: ${message}`);
+});
+
+test("does not recheck a healthy store within an hour unless its spec changes", async () => {
   w.startJobs();
   w.end(JOB, { backups: 1, bytes: 0 });
   await w.sweep();

@@ -107,14 +107,15 @@ export function surveyed(
   if (seen.is === "done") {
     const { backups, bytes } = seen.result;
     const size = formatQuantity(bytes);
-    const message = `${location} holds ${backups === 1 ? "1 backup" : `${backups} backups`}, ${size} in all.`;
+    const message = `${location} contains ${formatCount(backups, "backup")} and uses ${size} in total.`;
     return {
       ...{ ...known, phase: "Ready", backups, size, checkedAt: rfc3339(now) },
       ...told({ status: "True", reason: GOOD, message }),
     };
   }
   if (seen.is === "failed") {
-    const message = `${location}: ${seen.why}${seen.why === TIME_OVER ? ` ${saidIn(status)}` : ""}`.trim();
+    const detail = seen.reason === "DeadlineExceeded" ? saidIn(status) : "";
+    const message = `Failed to check ${location}: ${seen.why}${detail}`;
     return {
       ...{ ...known, phase: "Unreachable", checkedAt: rfc3339(now) },
       ...told({ status: "False", reason: "Unreachable", message }),
@@ -124,7 +125,7 @@ export function surveyed(
   const isKnown = status.phase !== undefined && status.observedGeneration === metadata.generation;
   const isHindered = seen.is === "waiting" && seen.isHindered;
   if (isKnown && !isHindered) return status;
-  const message = seen.is === "waiting" ? `Waits for ${seen.why}.` : "Is looked at.";
+  const message = seen.is === "waiting" ? `Waits for ${seen.why}.` : "Checking the store.";
   return { ...known, phase: "Checking", ...told({ status: "Unknown", reason: "Checking", message }) };
 }
 
@@ -132,6 +133,6 @@ export function surveyed(
  * Kubernetes deletes the pod of a timed-out Job, so only the stored condition still shows what blocked it.
  */
 const saidIn = ({ conditions = [] }: MySQLBackupStoreStatus): string => {
-  const { message = "" } = conditions.find(({ type }) => type === "Ready") ?? {};
-  return message.startsWith("Waits for") ? message : "";
+  const ready = conditions.find(({ type }) => type === "Ready");
+  return ready?.reason === "Checking" ? ` Last status: ${ready.message}` : "";
 };

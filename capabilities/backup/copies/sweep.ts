@@ -76,7 +76,7 @@ export class BackupSweeps {
       store,
       backup,
       "Expired",
-      `Deleted with its data ${backup.spec.expires ?? ""} after its end.`,
+      `Deleting the backup and its data: it expired ${backup.spec.expires ?? ""} after it finished (spec.expires).`,
     );
   }
 }

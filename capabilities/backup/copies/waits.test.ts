@@ -74,56 +74,56 @@ describe("a blocked MySQLBackup", () => {
   const nobody = (): void => undefined;
 
   test.each<[string, Arrange, Omit<Partial<MySQLBackupSpec>, "cluster">, RegExp]>([
-    ["no store of that name", nobody, { store: "away" }, /^store away in spec\.backup\.stores\.$/],
-    ["no store at all", spec({ backup: {} }), {}, /^a store in spec\.backup\.stores\.$/],
+    ["an unknown store", nobody, { store: "away" }, /^store away to be added to spec\.backup\.stores\.$/],
+    ["a cluster without stores", spec({ backup: {} }), {}, /^a store to be added to spec\.backup\.stores\.$/],
     [
-      "a MySQLBackupStore that does not admit it",
+      "a MySQLBackupStore that does not allow the namespace",
       shared({}),
       {},
-      /^MySQLBackupStore platform\/shared to admit retail in its allowedNamespaces\.$/,
+      /^MySQLBackupStore platform\/shared to allow namespace retail in spec\.allowedNamespaces\.$/,
     ],
     [
-      "a Secret of a store elsewhere",
+      "a missing Secret of a store in another namespace",
       shared({ allowedNamespaces: ["*"] }),
       {},
-      /^Secret platform\/keys of the store, which does not exist\.$/,
+      /^the backup store's Secret platform\/keys, which does not exist\.$/,
     ],
     ["a cluster that is paused", spec({ paused: true }), {}, /^shop to be unpaused\.$/],
-    ["a cluster that is stopped", spec({ stopped: true }), {}, /^shop to be started\.$/],
-    ["a member that is not there", nobody, { from: 7 }, /^shop-7, which does not exist\.$/],
+    ["a cluster that is stopped", spec({ stopped: true }), {}, /^cluster shop to be started\.$/],
+    ["a member that does not exist", nobody, { from: 7 }, /^shop-7, which does not exist\.$/],
     [
-      "replicas that do not follow",
+      "lagging replicas",
       () => ["shop-1", "shop-2"].forEach((name) => member(name, { lagMs: 900_000 })),
       {},
-      /^a replica that follows \(shop-1 lags; shop-2 lags\); from: primary reads the primary\.$/,
+      /^a healthy replica \(shop-1 is lagging; shop-2 is lagging\)\. To back up the primary instead, use spec\.from: primary\.$/,
     ],
     [
-      "a member that copies",
+      "a member that is cloning",
       () => member("shop-2", { mysqld: "cloning" }),
       {},
-      /^shop-2 to have its copy of the data\.$/,
+      /^shop-2 to finish cloning\.$/,
     ],
     [
-      "a quota of Jobs",
+      "an exceeded Job quota",
       refusesJobs("exceeded quota: jobs"),
       {},
-      /^Kubernetes to take its Job: create Job: exceeded quota: jobs\.$/,
+      /^Kubernetes to accept the Job: create Job: exceeded quota: jobs\.$/,
     ],
     [
-      "a pod that is refused",
+      "a rejected pod",
       says("Job", "FailedCreate", "Error creating: violates PodSecurity"),
       {},
-      /^Kubernetes to make its pod: violates PodSecurity\. Change the namespace's level/,
+      /^Kubernetes to create the Job's pod: violates PodSecurity\. Change the namespace's Pod Security level/,
     ],
     [
-      "a volume that is refused",
+      "a rejected volume",
       says(
         "Pod",
         "FailedBinding",
         "maximum storage usage per PersistentVolumeClaim is 11Gi, but request is 12Gi",
       ),
       {},
-      /^its pod \S+: maximum storage usage per PersistentVolumeClaim is 11Gi, but request is 12Gi\. Raise the limit\.$/,
+      /^pod \S+ to start: maximum storage usage per PersistentVolumeClaim is 11Gi, but request is 12Gi\. Raise the limit\.$/,
     ],
   ])("reports %s", async (_, arrange, own, waitsFor) => {
     arrange();
@@ -148,7 +148,7 @@ describe("a blocked MySQLBackup", () => {
     ]);
     // A backup that is queued behind it reports the same cause.
     const [words = ""] =
-      /[\w ]{12,}/.exec(conditions[0]?.message.replace(/^Waits for (its pod \S+: )?/, "") ?? "") ?? [];
+      /[\w ]{12,}/.exec(conditions[0]?.message.replace(/^Waits for (pod \S+ to start: )?/, "") ?? "") ?? [];
     expect(w.state("second")).toContain(words);
   });
 
@@ -170,7 +170,7 @@ describe("a blocked MySQLBackup", () => {
       await w.run();
     }
     expect(w.events("Refused")).toEqual([
-      "Waits for Kubernetes to make its pod: exceeded quota: q, used: pods=5. Raise the limit.",
+      "Waits for Kubernetes to create the Job's pod: exceeded quota: q, used: pods=5. Raise the limit.",
     ]);
   });
 
@@ -214,10 +214,10 @@ describe("a blocked MySQLBackup", () => {
     for (const name of ["shop-1", "shop-2"]) member(name, { disk });
     w.ask("nightly");
     await w.run();
-    expect(w.state("nightly")).toBe("Pending: Waits for shop-1 to measure how much data there is.");
+    expect(w.state("nightly")).toBe("Pending: Waits for shop-1 to measure its data size.");
     w.nowMs += 60_000;
     await w.run();
-    expect(w.state("nightly")).toMatch(/^Pending: Copies shop-1/);
+    expect(w.state("nightly")).toMatch(/^Pending: Backing up shop-1/);
   });
 });
 
@@ -234,7 +234,7 @@ describe("a MySQLBackupStore", () => {
     make();
     await w.sweep();
     expect(status()?.conditions?.[0]?.message).toBe(
-      "Waits for Kubernetes to take its Job: create Job: exceeded quota: jobs.",
+      "Waits for Kubernetes to accept the Job: create Job: exceeded quota: jobs.",
     );
   });
 
@@ -245,13 +245,15 @@ describe("a MySQLBackupStore", () => {
     kubernetes();
     w.nowMs += 10_000;
     await w.sweep();
-    const why = "Waits for Kubernetes to make its pod: violates PodSecurity";
+    const why = "Waits for Kubernetes to create the Job's pod: violates PodSecurity";
     expect(status()?.conditions?.[0]?.message).toContain(why);
     const conditions = [{ type: "Failed", status: "True", reason: "DeadlineExceeded" }];
     w.kube.put({ ...w.jobs()[0], status: { conditions } } as never);
     await w.sweep();
     expect(status()).toMatchObject({ phase: "Unreachable" });
-    expect(status()?.conditions?.[0]?.message).toContain(`gs://all: Its time was over. ${why}`);
+    expect(status()?.conditions?.[0]?.message).toContain(
+      `gs://all: The Job exceeded its deadline. Last status: ${why}`,
+    );
   });
 });
 
@@ -273,9 +275,13 @@ describe("a MySQLBackupSchedule", () => {
   };
 
   test.each([
-    ["one that is no time", { schedule: "0 25 * * *" }, /^spec\.schedule: Invalid value for hour: 25; got/],
-    ["one that never comes", { schedule: "0 0 31 6 *" }, /never comes/],
-    ["one that is suspended", { suspend: true }, /until suspend is false/],
+    [
+      "an invalid cron expression",
+      { schedule: "0 25 * * *" },
+      /^spec\.schedule: Invalid value for hour: 25; got/,
+    ],
+    ["a cron expression that never matches", { schedule: "0 0 31 6 *" }, /never matches a date/],
+    ["that it is suspended", { suspend: true }, /Set spec\.suspend: false to resume/],
   ])("reports %s", async (_, spec, words) => {
     schedule(spec);
     await w.sweep();
@@ -290,7 +296,7 @@ describe("a MySQLBackupSchedule", () => {
     w.open.note(first as never);
     await w.run();
     await anHourLater();
-    expect(said()).toMatch(/The run of \S+ is left out: hourly-\d+ is not done yet\.$/);
+    expect(said()).toMatch(/Skipped the backup scheduled for \S+: backup hourly-\d+ has not finished\.$/);
     w.nowMs += 2 * 3_600_000;
     const created = { creationTimestamp: "2026-11-21T13:00:00Z" };
     const name = first?.metadata.name ?? "";
@@ -299,7 +305,7 @@ describe("a MySQLBackupSchedule", () => {
     await w.run();
     await w.sweep();
     expect(said()).toMatch(
-      /The last one, hourly-\d+, has failed: Not begun in time: waited for store away in spec\.backup\.stores\.$/,
+      /The latest backup, hourly-\d+, failed: The backup timed out before starting, while waiting for store away to be added to spec\.backup\.stores\.$/,
     );
   });
 });

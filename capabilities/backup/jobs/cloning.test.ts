@@ -25,7 +25,7 @@ test("clones a ready replica and passes the primary's address to confirm that th
 test("clones the previous series with the source's image, and recommends a dump when cloning is impossible", () => {
   expect(of(STATUS)).not.toHaveProperty("image");
   expect(of({ ...STATUS, version: "8.4.2" })).toMatchObject({ image: "their/mysql" });
-  const failure = expect.stringContaining("Begin with a dump");
+  const failure = expect.stringContaining("Bootstrap from a dump");
   expect(of({ ...STATUS, version: "8.0.33" })).toEqual({ failure });
   expect(of(STATUS, { encryption: { keyring: { secretName: "key" } } })).toEqual({ failure });
 });

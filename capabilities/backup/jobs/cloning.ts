@@ -19,21 +19,29 @@ export interface Cloning {
   readonly image?: string;
 }
 
-const BY_DUMP = "Begin with a dump of it (docs/disaster-recovery.md#bluegreen-deployments).";
+const BY_DUMP =
+  "Bootstrap from a dump of that cluster instead (docs/disaster-recovery.md#bluegreen-deployments).";
 
 export function cloningOf(
   cluster: Cluster,
   site: FoundSite,
 ): Cloning | { readonly waitsFor: string } | { readonly failure: string } {
   const { name, clusterId, primary, cluster: other } = site;
-  if (primary === undefined) return { failure: `Nothing leads to ${name}: name its endpoints, or a backup.` };
+  if (primary === undefined)
+    return {
+      failure: `Cannot clone ${name} because its address is unknown. Specify its endpoints, or bootstrap from a backup.`,
+    };
   if (other && other.status?.primary === undefined) return { waitsFor: `${name} to have a primary` };
   const ours = seriesOf(cluster.spec.version);
   const { version = ours, image } = other?.status ?? {};
   if (seriesBetween(seriesOf(version), ours).length > 0)
-    return { failure: `${name} runs MySQL ${version}, and a copy of its data skips no series. ${BY_DUMP}` };
+    return {
+      failure: `Cannot clone ${name}: it runs MySQL ${version}, and an upgrade cannot skip a release series. ${BY_DUMP}`,
+    };
   if (other?.spec.encryption && !cluster.spec.encryption)
-    return { failure: `The data of ${name} are encrypted, and so is every copy of them. ${BY_DUMP}` };
+    return {
+      failure: `Cannot clone encrypted cluster ${name} into a cluster without spec.encryption. ${BY_DUMP}`,
+    };
   const folders = { account: ACCESS_FOLDER, tls: ACCESS_FOLDER, data: POD_PATHS.data };
   return {
     config: { ...donorOf(site, primary), clusterId, ...folders },
