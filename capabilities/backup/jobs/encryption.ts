@@ -1,6 +1,6 @@
 /**
- * What a Job with a mysqld needs of an encrypted cluster: it makes no data in clear, and opens those that it
- * finds. Pure.
+ * Gives a Job's mysqld the cluster's keyring, so that it can read encrypted data and writes none in
+ * plaintext. Pure.
  */
 import type { JobEncryption } from "../../../api/wire/backups";
 import { POD_PATHS } from "../../../api/wire/paths";
@@ -9,7 +9,7 @@ import { keyringMemory, keyringSecret } from "../../cluster/keyring";
 import type { PodVolumes } from "../../cluster/pods/volumes";
 
 interface JobParts {
-  /** Beside what the program is told. */
+  /** Merged into the Job's configuration. */
   readonly config: { readonly encryption?: JobEncryption };
   readonly secrets: readonly PodVolumes[];
   readonly memory: readonly PodVolumes[];

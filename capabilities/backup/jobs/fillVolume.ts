@@ -1,7 +1,6 @@
 /**
- * A Job fills the data volume of an instance that has no pod yet. The volume's claim is made as its
- * StatefulSet would make it, and remembers how far this is: the way goes on wherever a controller has left
- * it.
+ * Runs a Job that fills the data volume of an instance that has no pod yet. The claim is created as the
+ * StatefulSet would create it, and records the progress so that a restarted controller can resume.
  */
 import type { V1Affinity } from "@kubernetes/client-node";
 import { ANNOTATION, clusterLabels, LABEL } from "../../../api/kinds/labels";
@@ -21,54 +20,56 @@ import type { FoundPlace } from "./places";
 import { jobWay, type GoodResult } from "./progress";
 import { claimOf, type FoundSnapshot } from "./snapshots";
 
-/** What a volume is filled with. */
 export interface Filling {
   readonly command: JobInput["command"];
   readonly config: object;
   readonly place: FoundPlace;
-  /** The volume is made of it: the Job has only to open what is there. */
+  /** The volume is created from this snapshot, so the Job only has to start mysqld on the data. */
   readonly snapshot?: FoundSnapshot;
-  /** What the Job reads besides its store. */
+  /** Volumes that the Job reads in addition to its store. */
   readonly secrets: EngineInput["secrets"];
-  /** Of MySQL, where it is not the cluster's. */
+  /** The MySQL image, if it differs from the cluster's. */
   readonly image?: string;
-  /** What it does, as the beginning of a sentence: `Restores s3://…`. */
+  /** Describes the activity, without a full stop: `Restoring s3://…`. */
   readonly doing: string;
-  /** What the volume holds then. */
+  /** The annotation value that identifies the contents of the filled volume. */
   readonly mark: string;
-  /** What came of it: an event says it, and `note` stays on the claim. */
+  /** Describes the result. `message` becomes an event, and `note` is stored on the claim. */
   readonly outcome?: (result: GoodResult) => { readonly message: string; readonly note: string };
 }
 
-/** Whose volume, and by which Job. */
+/** The volume to fill and the Job that fills it. */
 export interface Target {
   readonly instance: string;
-  /** The cluster as the instance's group has it: resources, storage. */
+  /** The cluster with the resources and storage of the instance's group. */
   readonly cluster: Cluster;
-  /** The volume stays where the Job's pod was: where the instance may run, too. */
+  /** The volume may be bound to the Job's node, so the Job must run where the instance can. */
   readonly affinity?: V1Affinity;
-  /** Name and label of the Job. */
+  /** `job` is the prefix of the Job's name, and `purpose` is its component label. */
   readonly job: string;
   readonly purpose: string;
-  /** Noted on the Job. */
+  /** Stored in an annotation on the Job. */
   readonly version: string;
   /**
-   * Whoever waits has another way: a Job that has not begun by then has failed. Absent = it may take its
-   * time.
+   * Fails a Job that has not started within this time. For callers that have a fallback; unlimited by
+   * default.
    */
   readonly beginWithinMs?: number;
 }
 
 export type FillProgress =
   | { readonly is: "filled" }
-  /** `isHindered`: something keeps its pod from starting, and may stay there. */
+  /** `isHindered` means that the pod is blocked by something that may not resolve automatically. */
   | { readonly is: "under way"; readonly message: string; readonly isHindered?: true }
-  /** `version`: of the target when the Job was made. */
+  /** `version` is the target's version when the Job was created. */
   | { readonly is: "failed"; readonly why: string; readonly job: string; readonly version?: string };
 
 const BEGUN = "begun";
 
-/** "none": there is no claim; "foreign": nobody here has made it; "begun": half of something; "filled". */
+/**
+ * "none" means that there is no claim, "foreign" that this module did not create it, and "begun" that it is
+ * partly filled.
+ */
 export type Volume = "none" | "foreign" | "begun" | "filled";
 
 export const volumeRef = ({ namespace }: Pick<Context, "namespace">, instance: string): Ref => ({
@@ -90,7 +91,7 @@ export const jobOf = ({ cluster, name, namespace }: Context, { job, purpose }: T
   ...{ namespace, labels: clusterLabels(name, purpose) },
 });
 
-/** One look. Only for a volume that is "none" or "begun". */
+/** Creates the Job or checks it once. Call this only for a volume whose state is "none" or "begun". */
 export async function fillVolume(context: Context, target: Target, filling: Filling): Promise<FillProgress> {
   const job = await readJob(context.kube, jobOf(context, target));
   return job ? followJob(context, { target, filling, job }) : beginJob(context, target, filling);
@@ -117,7 +118,7 @@ async function beginJob(context: Context, target: Target, filling: Filling): Pro
   };
   const job = engineJob(input, {
     ...{ cluster: withImage(cluster, filling.image), settings },
-    // There must be room for the instance where the volume is, too.
+    // The volume's node must also have capacity for the instance.
     resources: limited(resources(cluster)),
     ...(affinity && { affinity }),
     data: { name: "data", persistentVolumeClaim: { claimName: claim.name } },
@@ -151,7 +152,7 @@ async function followJob(context: Context, { target, filling, job }: Following):
     return { is: "filled" };
   }
   if (seen.is === "failed") {
-    // What the Job has changed there the snapshot still has: the next one gets a new volume.
+    // The failed Job may have modified the data, so the retry gets a new volume from the snapshot.
     if (filling.snapshot) await removeBegun(context, target.instance);
     return failedBy(job, seen.why);
   }
@@ -169,7 +170,7 @@ function failedBy({ metadata }: Job, why: string): FillProgress {
   return { is: "failed", why, job: metadata.name, ...(version !== undefined && { version }) };
 }
 
-/** Only one that a Job of ours was to fill, and which no pod of the cluster has used. */
+/** Deletes only a claim that this module created and that no instance has used. */
 async function removeBegun(context: Context, instance: string): Promise<void> {
   const claim = await context.kube.get<KubeObject>(volumeRef(context, instance));
   if (claim && volumeOf(claim) === "begun")
@@ -181,7 +182,7 @@ const underWay = (seen: Parameters<typeof jobWay>[0], doing: string): FillProgre
   ...(seen.is === "waiting" && seen.isHindered && { isHindered: true }),
 });
 
-/** On record first: what is filled is never filled again. */
+/** Marks the claim before anything else, so that a filled volume is never filled again. */
 async function noteEnd(
   context: Context,
   { target, filling }: Pick<Following, "target" | "filling">,

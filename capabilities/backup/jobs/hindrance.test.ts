@@ -1,4 +1,4 @@
-/** What Kubernetes says of a Job whose pod does not run, word for word, and what a person reads of it. */
+/** Maps verbatim Kubernetes messages about a blocked Job to the messages that users see. */
 import { describe, expect, test } from "vitest";
 import type { Pod } from "../../../kube/objects";
 import type { ToldEvent } from "../../../kube/events";
@@ -56,7 +56,7 @@ const waits = (pods: readonly Pod[], told: readonly ToldEvent[]) => {
   return seen.is === "waiting" ? { why: seen.why, isHindered: seen.isHindered === true } : seen;
 };
 
-describe("says why, and what to do", () => {
+describe("a blocked Job reports the cause and any remedy for", () => {
   test.each<[string, readonly Pod[], readonly ToldEvent[], string]>([
     [
       "a LimitRange for volumes",
@@ -197,7 +197,7 @@ describe("says why, and what to do", () => {
   });
 });
 
-describe("what passes by itself is no trouble", () => {
+describe("a Job is not reported as blocked when", () => {
   test.each<[string, readonly Pod[], readonly ToldEvent[]]>([
     ["nobody has made the volume's claim yet", [unplaced(NO_CLAIM)], []],
     [

@@ -1,30 +1,26 @@
 /**
- * What keeps a Job's pod from being made or from starting, in Kubernetes' own words, and what a person can
- * do. Half of that is in events alone: whoever makes a Job is not told that its pod was refused, nor that a
- * volume was. Pure.
+ * Explains why a Job's pod is not created or does not start, quoting Kubernetes and adding a remedy. Rejected
+ * pods and volumes are reported only in events, not to the Job's creator. Pure.
  */
 import { podTrouble } from "../../cluster/podTrouble";
 import type { ToldEvent } from "../../../kube/events";
 import type { Pod } from "../../../kube/objects";
 import type { Job } from "./jobs";
 
-/** Whether a wait is told anew in other words: how many nodes do not fit changes all the time. */
+/** Ignores numbers, because counts such as the number of unsuitable nodes change constantly. */
 export const isNews = (message: string, before = ""): boolean =>
   withoutNumbers(message) !== withoutNumbers(before);
 
 const withoutNumbers = (text: string): string => text.replace(/\d+/g, "");
 
-/**
- * As the end of a sentence "waits for"; undefined = nothing that is known, or it passes by itself within
- * moments.
- */
+/** Returns a `waitsFor` phrase, or undefined if no blocker is known or the blocker is transient. */
 export function hindrance(job: Job, pod: Pod | undefined, told: readonly ToldEvent[]): string | undefined {
   if (!pod) return ofJob(job, told);
   const words = isPlaced(pod) ? onItsNode(pod, told) : withoutNode(job, pod, told);
   return words === undefined ? undefined : `its pod ${pod.metadata.name}: ${withRemedy(words)}`;
 }
 
-/** Names of the claims that a pod of this name mounts; those of ephemeral volumes follow from its own. */
+/** The claims of ephemeral volumes are named after the pod. */
 export const claimsOf = ({ spec }: Pick<Job, "spec">, pod: string): readonly string[] =>
   (spec?.template.spec?.volumes ?? []).flatMap(({ name, ephemeral, persistentVolumeClaim }) =>
     ephemeral ? [`${pod}-${name}`] : (persistentVolumeClaim?.claimName ?? []),
@@ -33,7 +29,7 @@ export const claimsOf = ({ spec }: Pick<Job, "spec">, pod: string): readonly str
 export const isPlaced = ({ status }: Pod): boolean =>
   status?.conditions?.find(({ type }) => type === "PodScheduled")?.status !== "False";
 
-/** Its account comes with it, and a quota that was just made is counted soon. */
+/** The Job's own ServiceAccount appears shortly, and so does the usage of a new quota. */
 const PASSING = /serviceaccount "(.*?)" not found|status unknown for quota/;
 
 function ofJob({ metadata }: Job, told: readonly ToldEvent[]): string | undefined {
@@ -44,10 +40,10 @@ function ofJob({ metadata }: Job, told: readonly ToldEvent[]): string | undefine
   return `Kubernetes to make its pod: ${withRemedy((last.message ?? "").replace(/^Error creating: /, ""))}`;
 }
 
-/** The scheduler was sooner than whoever makes the claim of an ephemeral volume. */
+/** The scheduler ran before the claim of an ephemeral volume was created. */
 const NO_CLAIM_YET = /waiting for ephemeral volume controller|error getting PVC/;
 
-/** A volume that cannot be made says why; the scheduler only that it is not there. */
+/** Prefers a volume's own error, because the scheduler reports only that the volume is missing. */
 function withoutNode(job: Job, { metadata, status }: Pod, told: readonly ToldEvent[]): string | undefined {
   const claims = claimsOf(job, metadata.name);
   const refused = newest(
@@ -64,8 +60,8 @@ function withoutNode(job: Job, { metadata, status }: Pod, told: readonly ToldEve
 }
 
 /**
- * Volumes are mounted and images are pulled: the last word counts, for what went wrong before may have
- * passed.
+ * Finds mount and image pull errors. Only the latest event counts, because earlier errors may have been
+ * resolved.
  */
 function onItsNode({ metadata, status }: Pod, told: readonly ToldEvent[]): string | undefined {
   const trouble = podTrouble({ status });
@@ -80,7 +76,7 @@ const newest = (told: readonly ToldEvent[]): ToldEvent | undefined =>
 const timeOf = ({ lastTimestamp, eventTime, series, metadata }: ToldEvent): number =>
   Date.parse(series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? "") || 0;
 
-/** By Kubernetes' words; the first that fits. */
+/** Remedies by Kubernetes error text. The first match applies. */
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/security context constraint/, "Allow the namespace's accounts nonroot-v2 (docs/install.md, OpenShift)"],
   [/restricted volume types.*\bnfs\b/, "Reach the share by a PersistentVolumeClaim (pvc) instead of nfs"],
@@ -101,7 +97,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/\bimage\b.*(not found|unauthorized|denied)|pull access/i, "Mend spec.image or spec.imagePullSecrets"],
 ];
 
-/** Policies may say as much as they like. */
+/** Messages from admission policies can be arbitrarily long. */
 const WORDS_MAX = 1_000;
 
 function withRemedy(said: string): string {

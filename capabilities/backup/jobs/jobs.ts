@@ -1,4 +1,4 @@
-/** The Jobs that copy, restore, delete and count backups. Pure. */
+/** Builds the Jobs that create, restore, delete and count backups. Pure. */
 import type { V1Affinity, V1EnvVar, V1Job, V1ResourceRequirements, V1Volume } from "@kubernetes/client-node";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
@@ -31,7 +31,7 @@ import { besideOthers, claimLabel } from "./sameNode";
 export type Job = Built<V1Job>;
 
 const CONFIG = { directory: "/etc/porpoise/job", file: "config.json" } as const;
-/** Where the program of a backup finds what it needs of the cluster. */
+/** Mount paths in a backup pod. */
 export const BACKUP_PATHS = {
   scratch: "/scratch",
   account: "/etc/porpoise/account",
@@ -40,36 +40,36 @@ export const BACKUP_PATHS = {
   login: "/etc/porpoise/login",
 } as const;
 
-/** Should the controller have no time to tidy up: the Job goes by itself, and what it owns with it. */
+/** Kubernetes deletes a finished Job, and what it owns, if the controller has not done so by then. */
 const LEFT_SECONDS = 3_600;
-/** After so long a restore has failed: one that hangs must not keep all others waiting. */
+/** Limits how long a hung restore can block the restores queued behind it. */
 export const DEADLINE_SECONDS = 86_400;
-/** For a Job that deletes: a store that does not answer for so long is asked again later. */
+/** A deletion that gets no response from the store within this time is retried later. */
 export const CLEANING_SECONDS = 600;
-/** Lists and deletes: Node.js alone. */
+/** For Jobs that list or delete, which run only Node.js. */
 const SMALL: V1ResourceRequirements = {
   requests: { cpu: "50m", memory: "128Mi" },
   limits: { cpu: "500m", memory: "512Mi" },
 };
-/** Asks a server for renames: Node.js alone. */
+/** The Job only sends RENAME statements to the primary and runs no mysqld. */
 export const EXCHANGING = SMALL;
 /**
- * A mysqld that serves nobody, and a stream of the data: 150 MB besides, whatever their size (measured with 3
+ * Covers a mysqld without clients, plus 150 MB for streaming the data regardless of its size (measured with 3
  * GB).
  */
 export const COPYING: V1ResourceRequirements = {
   requests: { cpu: "250m", memory: "1Gi" },
   limits: { cpu: "2", memory: "2Gi" },
 };
-/** On a node whose CPUs are all in use, MySQL's clients go first. */
+/** The low CPU request gives MySQL's clients priority on a saturated node. */
 export const BACKING_UP: V1ResourceRequirements = {
   ...COPYING,
   requests: { ...COPYING.requests, cpu: "100m" },
 };
 
-/** A pod of ours that reads or writes a store. */
+/** Describes a pod that runs a backup.js command against a store. */
 export interface ProgramInput {
-  /** Of the Job, or so: its account and its copies of Secrets bear it. */
+  /** The workload's name, which also names its ServiceAccount and copied Secrets. */
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly command:
@@ -94,31 +94,35 @@ export interface ProgramInput {
 export interface JobInput extends ProgramInput {
   readonly namespace: string;
   readonly annotations?: Readonly<Record<string, string>>;
-  /** The Job goes with it. */
+  /** The Job is deleted together with this owner. */
   readonly owner: OwnerReference;
   readonly deadlineSeconds: number;
 }
 
 /**
- * `nightly-4b0c1a5e`: by the UID, so that a controller that starts anew finds its own Job, and no other's.
+ * Returns a name such as `nightly-4b0c1a5e`. The UID lets a restarted controller find the right Job and no
+ * other.
  */
 export function jobName({ name, uid = "" }: { readonly name: string; readonly uid?: string }): string {
   const readable = name.replaceAll(".", "-").slice(0, 40).replace(/-+$/, "");
   return `${readable}-${uid.slice(0, 8)}`;
 }
 
-/** One that only deals with the store. */
+/** Builds a Job that accesses only the store. */
 export function storeJob(input: JobInput, settings: Settings): Job {
   const { serviceAccountName } = input.store.place;
   return job(input, settings, {
     ...besideOthers(input.store),
-    // Of a cloud's identity the token is another.
+    // Workload identity uses a separate token.
     account: { serviceAccountName, automountServiceAccountToken: false },
     container: storeContainer(input),
   });
 }
 
-/** One that needs Node.js alone. `folders`: empty ones besides /tmp, by their paths. */
+/**
+ * Builds a container that needs only Node.js. `folders` maps the names of extra emptyDir volumes to their
+ * paths.
+ */
 export function storeContainer(
   input: ProgramInput,
   {
@@ -143,20 +147,20 @@ export interface EngineInput {
   readonly cluster: Cluster;
   readonly settings: Settings;
   readonly resources: V1ResourceRequirements;
-  /** Where it may run, besides what holds for every pod of the cluster. */
+  /** Applies in addition to the placement rules for all of the cluster's pods. */
   readonly affinity?: V1Affinity;
-  /** Kubernetes' settings of its pod; what is absent is as in spec.pod. */
+  /** Pod settings. Omitted fields default to spec.pod. */
   readonly pod?: JobPod;
-  /** Where the data go. */
+  /** The volume that receives the data. */
   readonly data: V1Volume;
   readonly dataPath: string;
-  /** What else it reads. */
+  /** Additional volumes that the Job reads. */
   readonly secrets: readonly PodVolumes[];
 }
 
 export type JobPod = NonNullable<NonNullable<NonNullable<MySQLClusterSpec["backup"]>["job"]>["pod"]>;
 
-/** One with a mysqld of its own, from the cluster's image and on the cluster's kind of nodes. */
+/** Builds a Job that runs its own mysqld, with the cluster's image and node selection. */
 export function engineJob(input: JobInput, engine: EngineInput): Job {
   const { cluster, settings, resources, affinity, pod, data, dataPath } = engine;
   const keyring = encryptionOfJob(cluster);
@@ -168,7 +172,7 @@ export function engineJob(input: JobInput, engine: EngineInput): Job {
     cluster,
     ...besideOthers(input.store, affinity),
     options: optionsBeside(cluster, pod),
-    // The store's, which the cloud knows, comes first.
+    // The store's ServiceAccount takes precedence because it carries the workload identity.
     account: {
       serviceAccountName: input.store.place.serviceAccountName ?? pod?.serviceAccountName ?? accountOf(input),
     },
@@ -188,17 +192,17 @@ export function engineJob(input: JobInput, engine: EngineInput): Job {
   });
 }
 
-/** SQL of people may be a dump of another server. */
+/** The init command needs import.sed, because user-supplied SQL may be a dump of another server. */
 const filesOf = ({ command }: ProgramInput): string[] => [
   ...["node", "backup.js"],
   ...(command === "init" ? ["import.sed"] : []),
 ];
 
-/** The account that its pod has: the store's, which the cloud knows, else one of its own. */
+/** Returns the store's ServiceAccount, which carries the workload identity, or otherwise the Job's own. */
 export const accountOf = ({ store, name }: Pick<JobInput, "store" | "name">): string =>
   store.place.serviceAccountName ?? name;
 
-/** Labels and annotations of the pod; it reads its configuration there. */
+/** The pod reads its configuration from one of these annotations. */
 export function podMeta({
   labels,
   store,
@@ -222,7 +226,7 @@ function job(
     kind: "Job",
     metadata: { name, namespace, labels, ...(annotations && { annotations }), ownerReferences: [owner] },
     spec: {
-      // A second try would take the same source: the controller decides who is read next.
+      // A retry by Kubernetes would use the same source, so the controller handles retries.
       backoffLimit: 0,
       activeDeadlineSeconds: input.deadlineSeconds,
       ttlSecondsAfterFinished: LEFT_SECONDS,
@@ -232,7 +236,7 @@ function job(
           labels: own.labels,
           annotations: {
             ...own.annotations,
-            // A node that is emptied to save money would begin hours of copying anew.
+            // An eviction by an autoscaler could waste hours of copying.
             "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
             "karpenter.sh/do-not-disrupt": "true",
           },
@@ -243,7 +247,7 @@ function job(
   };
 }
 
-/** Azure gives a pod its account's identity only where it bears this. */
+/** Azure workload identity applies only to pods with this label. */
 const identityLabel = ({ place }: FoundPlace): Record<string, string> =>
   place.azure && place.secretName === undefined ? { "azure.workload.identity/use": "true" } : {};
 
@@ -254,7 +258,7 @@ const containerOf = (
   name: "backup",
   program: {
     bundle: "backup.js",
-    // As for the agents: a stream leaves much behind that nobody needs.
+    // As in the agent, a small young generation frees the garbage from streaming sooner.
     nodeOptions: ["--max-semi-space-size=1"],
     words: [input.command, `${CONFIG.directory}/${CONFIG.file}`],
     files: filesOf(input),
@@ -272,7 +276,7 @@ const environment = ({ limits }: V1ResourceRequirements): V1EnvVar[] => [
 const CONFIG_ITEM = annotationFile(CONFIG.file, ANNOTATION.job);
 const CONFIG_VOLUME = readOnly({ name: "job", downwardAPI: { items: [CONFIG_ITEM] } }, CONFIG.directory);
 
-/** What the copying mysqld shows its source: the account that replicates, and whom it trusts. */
+/** Mounts the replication account and the CA certificate that the Job needs to connect to its source. */
 export function sourceSecrets(cluster: string): readonly PodVolumes[] {
   const account = SECRET_KEYS.system.filter((key) => key.startsWith("repl-"));
   return [
@@ -281,7 +285,7 @@ export function sourceSecrets(cluster: string): readonly PodVolumes[] {
   ];
 }
 
-/** The key that backups are encrypted with, as the only file in its folder. */
+/** Mounts the backup encryption key as the only file in its directory. */
 export function keySecret({ spec }: Cluster): readonly PodVolumes[] {
   const { encryption } = spec.backup ?? {};
   if (encryption === undefined) return [];

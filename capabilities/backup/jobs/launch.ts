@@ -1,7 +1,7 @@
 /**
- * Makes a Job with what belongs to it: an account of its own, the right to tell its progress, and copies of
- * Secrets of another namespace. All of it is owned by the Job and goes with it. Called again at any time, it
- * makes what is missing.
+ * Creates a Job and its dependencies: a ServiceAccount, permission to report progress, and copies of Secrets
+ * from another namespace. The Job owns all of them. Every function is idempotent and creates only what is
+ * missing.
  */
 import { LABEL, MANAGER } from "../../../api/kinds/labels";
 import { readsKey } from "../../../api/wire/storeKeys";
@@ -15,7 +15,7 @@ import { errorText } from "../../../api/kinds/errorText";
 
 type Port = Pick<Kube, "get" | "create" | "patch">;
 type Input = Pick<JobInput, "name" | "namespace" | "store">;
-/** Not the cluster's label: what has that is watched, and read with the cluster's own. */
+/** Omits the cluster label, because objects with that label are watched and read as part of the cluster. */
 const LABELS = { [LABEL.managedBy]: MANAGER };
 
 const jobRef = ({ name, namespace }: Pick<JobInput, "name" | "namespace">) => ({
@@ -23,15 +23,14 @@ const jobRef = ({ name, namespace }: Pick<JobInput, "name" | "namespace">) => ({
   ...{ name, namespace },
 });
 
-/** As it is stored; undefined = there is none. */
+/** Returns undefined if the Job does not exist. */
 export const readJob = (kube: Pick<Kube, "get">, input: Pick<JobInput, "name" | "namespace">) =>
   kube.get<Job>(jobRef(input));
 
-/** Its pods go with it. */
+/** Deletes the Job and its pods. */
 export const removeJob = (kube: Pick<Kube, "delete">, input: Pick<JobInput, "name" | "namespace">) =>
   kube.delete(jobRef(input));
 
-/** Pods that bear the Job's name. */
 export const podsOf = (
   kube: Pick<Kube, "list">,
   { name, namespace, labels }: Pick<JobInput, "name" | "namespace" | "labels">,
@@ -42,9 +41,9 @@ export const podsOf = (
   });
 
 /**
- * The Job, made where there is none. Its account and its Secrets first: without them Kubernetes refuses its
- * pod, and a person's first backup would begin with a warning. Until it is there they belong to whom it will
- * belong to. @returns as it is stored
+ * Creates the Job if it is missing, and returns the stored object. The ServiceAccount and Secrets are created
+ * first, because otherwise Kubernetes would reject the pod and emit a warning. Until the Job exists, they
+ * belong to the Job's owner.
  */
 export async function ensureJob(kube: Port, job: Job, input: Input): Promise<Job> {
   const companions = await companionsOf(kube, job, input);
@@ -61,7 +60,10 @@ export async function ensureJob(kube: Port, job: Job, input: Input): Promise<Job
   return stored;
 }
 
-/** Without them its pod is not made, or waits: they may have gone with a former Job of that name. */
+/**
+ * Recreates the pod's ServiceAccount and Secrets, which may have been deleted with an earlier Job of the same
+ * name.
+ */
 export async function ensureCompanions(
   kube: Pick<Kube, "get" | "create">,
   job: Job,
@@ -76,7 +78,7 @@ async function companionsOf(kube: Pick<Kube, "get">, job: Job, input: Input): Pr
 }
 
 /**
- * Its pod may write its own annotations, and nothing else. The name of a pod is known only once it is there.
+ * Allows the Job's pod to patch itself and nothing else. The pod's name is known only once the pod exists.
  */
 export async function grantProgress(
   kube: Port,
@@ -111,7 +113,9 @@ const account = ({ name, namespace }: Input): KubeObject => ({
   metadata: { name, namespace, labels: LABELS },
 });
 
-/** The Secrets of a MySQLBackupStore elsewhere for as long as `owner` exists, as they are now. */
+/**
+ * Copies the current Secrets of a MySQLBackupStore in another namespace. The copies are deleted with `owner`.
+ */
 export async function lendSecrets(
   kube: Pick<Kube, "get" | "apply">,
   input: Input,
@@ -120,10 +124,10 @@ export async function lendSecrets(
   for (const copy of await copiesOf(kube, input)) await kube.apply(ownedBy(owner, copy));
 }
 
-/** The Secret of a store elsewhere cannot be lent. The message is the end of a sentence "waits for". */
+/** A Secret of a store in another namespace cannot be copied. The message is a `waitsFor` phrase. */
 export class NotLent extends Error {}
 
-/** Of a MySQLBackupStore elsewhere. */
+/** Returns no copies unless the store is in another namespace. */
 async function copiesOf(kube: Pick<Kube, "get">, { name, namespace, store }: Input): Promise<Secret[]> {
   const { home, place } = store;
   if (home === undefined) return [];
@@ -148,7 +152,7 @@ async function copiesOf(kube: Pick<Kube, "get">, { name, namespace, store }: Inp
 }
 
 /**
- * Whoever makes a store may name any Secret of his namespace: what is not a store's is not handed to others.
+ * A store's author can name any Secret in its namespace, so only keys that hold store credentials are copied.
  */
 function lent(
   found: Secret | undefined,
@@ -171,8 +175,8 @@ function ownedBy<T extends KubeObject>({ apiVersion, kind, metadata }: KubeObjec
 }
 
 /**
- * What a person has to mend before a Job can be made, as the end of a sentence "waits for"; undefined = it is
- * not known to be that, or the namespace goes.
+ * Returns a `waitsFor` phrase for an error that the user must fix before the Job can be created. Returns
+ * undefined for other errors and in a terminating namespace.
  */
 export function jobRefusal(error: unknown): string | undefined {
   if (error instanceof NotLent) return error.message;
@@ -180,6 +184,5 @@ export function jobRefusal(error: unknown): string | undefined {
   return `Kubernetes to take its Job: ${errorText(error)}`;
 }
 
-/** Whether the API server makes nothing any more in a namespace that is being deleted. */
 export const isLeavingNamespace = (error: unknown): boolean =>
   /because it is being terminated/.test(errorText(error));

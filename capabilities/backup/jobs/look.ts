@@ -1,4 +1,4 @@
-/** One look at a Job, by what Kubernetes has of it; while it waits also by what is told of it. */
+/** Reads a Job's pods and, while the Job is waiting, the related events. */
 import type { Kube } from "../../../kube/port";
 import { readEvents, type ToldEvent } from "../../../kube/events";
 import type { Pod } from "../../../kube/objects";
@@ -7,7 +7,7 @@ import type { Job, JobInput } from "./jobs";
 import { podsOf } from "./launch";
 import { podOf, seenJob, type SeenJob } from "./seen";
 
-/** Before that nobody has looked at a new one yet. */
+/** A younger Job has no useful events yet. */
 const LOOKED_AT_MS = 3_000;
 
 export interface Look<Result> {
@@ -27,7 +27,10 @@ export async function lookAtJob<Result extends object>(
   return { seen: seenJob<Result>(job, pods, await readTold(kube, job, podOf(job, pods))), pods };
 }
 
-/** Of the Job while it has no pod, else of the pod, and of its volumes while it has no node. */
+/**
+ * Reads the pod's events, or the Job's if there is no pod. For an unschedulable pod, also reads its claims'
+ * events.
+ */
 async function readTold(
   kube: Pick<Kube, "list">,
   { metadata, spec }: Job,

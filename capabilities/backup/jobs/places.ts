@@ -1,7 +1,4 @@
-/**
- * Stores of backups: what a spec names, as a Job reads it. Pure but for findPlace, which looks up a
- * MySQLBackupStore.
- */
+/** Resolves the backup stores named in a spec into a Job's configuration and volumes. */
 import type { V1PersistentVolumeClaim, V1Volume } from "@kubernetes/client-node";
 import { accessDenial } from "../../../api/kinds/access";
 import type { StoreConfig } from "../../../api/wire/backups";
@@ -12,22 +9,22 @@ import { readOnly, secretVolume, writable, type PodVolumes } from "../../cluster
 import type { Built } from "../../../kube/objects";
 import type { Kube } from "../../../kube/port";
 
-/** Where the pod of a Job finds what belongs to the store. */
+/** Mount paths of the store and its Secrets in a Job's pod. */
 const CREDENTIALS = "/etc/porpoise/store";
 const AUTHORITY = "/etc/porpoise/store-ca";
 const DIRECTORY = "/store";
 
 export interface FoundPlace {
   readonly place: StorePlace;
-  /** Namespace whose Secrets it names, where that is not the Job's own. */
+  /** The namespace of the store's Secrets, if it differs from the Job's. */
   readonly home?: string;
-  /** Its volume's claim, where only one node can mount it at a time. */
+  /** The name of the store's claim, if only one node can mount it at a time. */
   readonly oneNode?: string;
 }
 
 type Sought = FoundPlace | { readonly waitsFor: string };
 
-/** The place itself, or what it waits for, as the end of a sentence. */
+/** Resolves a store, including its volume's node constraint, or returns what to wait for. */
 export async function findPlace(
   kube: Pick<Kube, "get">,
   store: NamedStore,
@@ -37,7 +34,7 @@ export async function findPlace(
   return "waitsFor" in found ? found : withClaim(kube, found, namespace);
 }
 
-/** With what its volume demands of the pods that mount it. */
+/** Sets `oneNode` if the store is on a claim that is not ReadWriteMany. */
 export async function withClaim(
   kube: Pick<Kube, "get">,
   found: FoundPlace,
@@ -48,7 +45,7 @@ export async function withClaim(
   return { ...found, oneNode: claim };
 }
 
-/** How its volume can be mounted; empty = there is no such claim yet. */
+/** Returns an empty list if the claim does not exist yet. */
 export async function modesOf(
   kube: Pick<Kube, "get">,
   name: string,
@@ -59,7 +56,7 @@ export async function modesOf(
   return claim?.spec?.accessModes ?? [];
 }
 
-/** The same without a look at its volume. */
+/** Resolves a store without reading its claim. */
 export async function findStore(
   kube: Pick<Kube, "get">,
   store: NamedStore,
@@ -78,7 +75,7 @@ export async function findStore(
   return { place: own, ...(home !== namespace && { home }) };
 }
 
-/** As the program in the Job reads it. */
+/** Builds the store configuration that backup.js reads. */
 export function configOf({ secretName, s3, gcs, azure, pvc }: StorePlace): StoreConfig {
   const credentials = secretName === undefined ? {} : { credentials: CREDENTIALS };
   if (s3) {
@@ -101,15 +98,15 @@ export function configOf({ secretName, s3, gcs, azure, pvc }: StorePlace): Store
 }
 
 /**
- * Names of the Secrets in the Job's namespace; those of another one are copied there for as long as the Job
- * exists.
+ * Secret names in the Job's namespace. Secrets from another namespace are copied there for the Job's
+ * lifetime.
  */
 export interface StoreSecrets {
   readonly credentials?: string;
   readonly authority?: string;
 }
 
-/** `job`: the name of the Job, which the copies bear. */
+/** Copied Secrets are named after `job`. */
 export function secretsOf({ place, home }: FoundPlace, job: string): StoreSecrets {
   const name = (own: string | undefined, copy: string): string | undefined =>
     own === undefined || home === undefined ? own : `${job}-${copy}`;
@@ -118,7 +115,7 @@ export function secretsOf({ place, home }: FoundPlace, job: string): StoreSecret
   return { ...(credentials !== undefined && { credentials }), ...(authority !== undefined && { authority }) };
 }
 
-/** What the Job's pod mounts to reach the store. */
+/** Builds the volumes that a Job's pod needs to access the store. */
 export function storeVolumes(found: FoundPlace, job: string): PodVolumes[] {
   const { pvc, nfs } = found.place;
   const { credentials, authority } = secretsOf(found, job);

@@ -1,4 +1,4 @@
-/** How far a Job is, in words. Pure. */
+/** Formats a Job's progress and errors for status messages. Pure. */
 import type { JobProgress } from "../../../api/wire/jobProgress";
 import type { JobResult } from "../../../api/wire/backups";
 import { formatQuantity } from "../../../api/kinds/quantity";
@@ -6,7 +6,7 @@ import type { SeenJob } from "./seen";
 
 export type GoodResult = Exclude<JobResult, { readonly error: string }>;
 
-/** As a status has it. */
+/** Progress as it appears in a status. */
 export interface ShownProgress {
   readonly step?: string;
   readonly done?: string;
@@ -16,7 +16,7 @@ export interface ShownProgress {
   readonly left?: string;
 }
 
-/** In words that a person reads, and rounded: the status is written every few seconds at most. */
+/** The values are rounded, because the status is written at most every few seconds. */
 export function shownProgress({
   phase: step,
   bytes,
@@ -35,7 +35,7 @@ export function shownProgress({
   return { ...done, total: formatQuantity(totalBytes), percent, ...left };
 }
 
-/** "40s", "3m", "2h": nobody knows it better. */
+/** Formats an estimate as "40s", "3m" or "2h". More precision would be misleading. */
 export function roughly(seconds: number): string {
   const [size, unit] = seconds < 90 ? [10, "s"] : seconds < 5_400 ? [60, "m"] : [3_600, "h"];
   const count = Math.ceil(seconds / size);
@@ -44,7 +44,7 @@ export function roughly(seconds: number): string {
 
 type UnderWay = Extract<SeenJob<GoodResult>, { is: "waiting" | "running" }>;
 
-/** `doing`: what the Job does, as the beginning of a sentence. */
+/** `activity` describes what the Job is doing, without a full stop. */
 export function jobWay(seen: UnderWay, doing: string): string {
   if (seen.is === "waiting") return `${doing}: waits for ${seen.why}.`;
   if (!seen.progress) return `${doing}.`;

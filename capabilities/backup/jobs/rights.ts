@@ -1,9 +1,9 @@
-/** What the programs of backups take: features that make some declare these. */
+/** The RBAC permissions that a reconciler declares if it runs backup or restore pods. */
 import type { Right } from "../../../api/kinds/rights";
 
 const APPLY = ["get", "create", "patch"] as const;
 
-/** What belongs to each program, be it a Job or the archive. */
+/** Permissions for the dependencies of a Job's pod or the archiver. */
 export const PROGRAMS: readonly Right[] = [
   {
     apiVersion: "v1",

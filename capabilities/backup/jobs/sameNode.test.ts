@@ -1,4 +1,4 @@
-/** Pods that share a volume of one node, as Kubernetes' scheduler takes them. */
+/** Tests the affinity of pods that share a ReadWriteOnce store volume. */
 import { expect, test } from "vitest";
 import { besideOthers } from "./sameNode";
 
@@ -12,12 +12,12 @@ const member = {
   topologyKey: "kubernetes.io/hostname",
 };
 
-test("the first of its kind is let in, because it seeks nobody else", () => {
+test("requires co-location with the store's other pods when the pod has no other affinity", () => {
   const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [term] };
   expect(besideOthers(place)).toEqual({ affinity: { podAffinity } });
 });
 
-test("one that must be beside a member need not find others of its kind there", () => {
+test("only prefers co-location with the store's other pods when the pod must run next to a member", () => {
   const required = { requiredDuringSchedulingIgnoredDuringExecution: [member] };
   expect(besideOthers(place, { podAffinity: required }).affinity?.podAffinity).toEqual({
     ...required,
@@ -25,6 +25,6 @@ test("one that must be beside a member need not find others of its kind there", 
   });
 });
 
-test("a volume that many nodes can mount ties nobody", () => {
+test("adds no affinity for a store that many nodes can mount", () => {
   expect(besideOthers({ place: {} })).toEqual({});
 });

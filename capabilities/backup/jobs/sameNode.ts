@@ -1,13 +1,13 @@
 /**
- * A volume that only one node can mount at a time (ReadWriteOnce): the pods of the archive, of backups and of
- * restores that use it must land on that node, else the second one would wait for the first. Pure.
+ * Co-locates the archiver, backup and restore pods that share a ReadWriteOnce store volume. On different
+ * nodes, the second pod would have to wait for the first. Pure.
  */
 import { createHash } from "node:crypto";
 import type { V1Affinity, V1PodAffinityTerm } from "@kubernetes/client-node";
 import { LABEL } from "../../../api/kinds/labels";
 import type { FoundPlace } from "./places";
 
-/** The longest value of a label; a claim's name may be longer. */
+/** A claim's name can exceed this limit. */
 const VALUE_MAX = 63;
 
 const valueOf = (claim: string): string =>
@@ -17,8 +17,9 @@ export const claimLabel = ({ oneNode }: FoundPlace): Record<string, string> =>
   oneNode === undefined ? {} : { [LABEL.claim]: valueOf(oneNode) };
 
 /**
- * The first such pod may go anywhere: Kubernetes lets one in that only seeks its own kind. One that must also
- * be beside somebody else would never be let in as the first: it goes there, and to the others if it can.
+ * Kubernetes schedules the first such pod anywhere, provided that it matches all of its own affinity terms. A
+ * pod that must also run next to another pod could never be the first, so for it the store affinity is only
+ * preferred.
  */
 export function besideOthers(place: FoundPlace, affinity?: V1Affinity): { readonly affinity?: V1Affinity } {
   if (place.oneNode === undefined) return affinity ? { affinity } : {};

@@ -1,4 +1,4 @@
-/** The volume that a copy is made on. Pure but for the look at the StorageClasses. */
+/** Sizes and builds the scratch volume that a Job copies data to. */
 import type { V1Volume } from "@kubernetes/client-node";
 import { groupSpec } from "../../../api/plan/groups";
 import { VOTERS } from "../../../api/kinds/members";
@@ -9,15 +9,15 @@ import type { ObservedInstance } from "../../cluster/instance";
 import type { KubeObject } from "../../../kube/objects";
 import type { Kube } from "../../../kube/port";
 
-/** The copy grows a little when it is opened. */
+/** The copy grows slightly when mysqld starts on it. */
 const MARGIN = 1.2;
 const GIB = 2 ** 30;
-/** A file system that is so much larger than what was asked for has other things on it, too. */
+/** A file system that exceeds the requested size by this factor is shared with other data. */
 const FOLDER = 1.2;
-/** mysqld's own files, before there are any data. */
+/** Space for mysqld's own files, even without user data. */
 const LEAST_GIB = 2;
 
-/** Of which class it is to be; undefined = Kubernetes' default. `scratchVolume` takes it. */
+/** Returns the class to pass to `buildScratchVolume`, or undefined for the default StorageClass. */
 export async function findScratchClass(
   kube: Pick<Kube, "list">,
   { spec, metadata: { namespace } }: Cluster,
@@ -25,13 +25,13 @@ export async function findScratchClass(
   const named = spec.backup?.scratch?.storageClass;
   const data = spec.storage.storageClass;
   const kind = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace };
-  // Who may not read them takes the class as it is.
+  // Without permission to list StorageClasses, use the configured class unchanged.
   const classes = await kube.list<StorageClass & KubeObject>(kind).catch(() => []);
   return scratchClass({ ...(named !== undefined && { named }), ...(data !== undefined && { data }) }, classes)
     .name;
 }
 
-/** It is made and deleted with the pod. */
+/** The volume is created and deleted with the pod. */
 export function scratchVolume(
   cluster: Cluster,
   source: ObservedInstance | undefined,
@@ -48,8 +48,8 @@ export function scratchVolume(
 }
 
 /**
- * Whether the source is about to say how much of its disk is its own: of a folder on a larger disk it
- * measures that first, some seconds after its start.
+ * Returns whether the source is about to report its data size. An agent on a shared disk measures that a few
+ * seconds after it starts.
  */
 export function isMeasuring({ spec }: Cluster, { member, group }: ObservedInstance): boolean {
   const { disk } = member ?? {};
@@ -58,9 +58,9 @@ export function isMeasuring({ spec }: Cluster, { member, group }: ObservedInstan
 }
 
 /**
- * By what the source's files take, also on a volume that somebody has made larger than the spec says. Where
- * its agent does not know, by what the volume holds; of one that may be a folder of a larger disk nobody
- * knows more than what was asked for.
+ * Uses the source's measured data size, which may exceed the spec on an expanded volume. Without a
+ * measurement, uses the file system's used space, capped at the requested size because the disk may be
+ * shared.
  */
 export function sizeInGib({ spec }: Cluster, source: ObservedInstance | undefined): number {
   const claimed = parseQuantity(groupSpec(spec, source?.group ?? VOTERS).storage.size);

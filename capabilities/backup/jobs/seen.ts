@@ -1,4 +1,4 @@
-/** A Job of ours as Kubernetes has it: whether it waits, runs, or what came of it. Pure. */
+/** Derives a Job's state and result from its Kubernetes objects. Pure. */
 import type { V1ContainerStatus } from "@kubernetes/client-node";
 import { JOB_PROGRESS, PROGRESS_ANNOTATION, type JobProgress } from "../../../api/wire/jobProgress";
 import { messageInText } from "../../../api/wire/schema";
@@ -8,20 +8,16 @@ import type { ToldEvent } from "../../../kube/events";
 import type { Job } from "./jobs";
 
 export type SeenJob<Result> =
-  /**
-   * `why`: as the end of a sentence "waits for". `isHindered`: something stands in its way, and may stay
-   * there.
-   */
+  /** `why` is a `waitsFor` phrase. `isHindered` means that the blocker may not resolve automatically. */
   | { readonly is: "waiting"; readonly why: string; readonly pod?: string; readonly isHindered?: true }
   | { readonly is: "running"; readonly pod: string; readonly progress?: JobProgress }
   | { readonly is: "done"; readonly result: Result }
   | { readonly is: "failed"; readonly why: string };
 
-/** The one that this Job made. */
 export const podOf = ({ metadata }: Job, pods: readonly Pod[]): Pod | undefined =>
   pods.find((pod) => pod.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid));
 
-/** `told`: events about a Job that waits; look.ts reads them. */
+/** `events` are the events about a waiting Job, which observe.ts reads. */
 export function seenJob<Result extends object>(
   job: Job,
   pods: readonly Pod[],
@@ -47,7 +43,7 @@ function running<Result>({ metadata: { name, annotations } }: Pod): SeenJob<Resu
   return { is: "running", pod: name, ...(progress && { progress }) };
 }
 
-/** Of a pod that failed before its program could answer. */
+/** Describes a pod that failed before backup.js could report a result. */
 function failureOf({ metadata, status }: Pod): string {
   const { reason, message, initContainerStatuses = [] } = status ?? {};
   const first = initContainerStatuses.find(({ state }) => (state?.terminated?.exitCode ?? 0) !== 0);
@@ -56,7 +52,7 @@ function failureOf({ metadata, status }: Pod): string {
   return `Its pod ${metadata.name} failed: ${why}.`;
 }
 
-/** Kubernetes has ended it, and its pod with it. */
+/** Kubernetes has terminated the Job and its pod. */
 export const TIME_OVER = "Its time was over.";
 
 const failureIn = ({ status }: Job) =>
@@ -68,7 +64,7 @@ function withoutPod<Result>(job: Job, told: readonly ToldEvent[]): SeenJob<Resul
   const { metadata, status } = job;
   if (isOver(job)) return { is: "failed", why: TIME_OVER };
   const failed = failureIn(job);
-  // Of one that had a pod, that pod is gone: deleted, or its node was.
+  // The Job had a pod, but the pod or its node was deleted.
   if (failed || (status?.failed ?? 0) > 0) return { is: "failed", why: "Its pod is gone." };
   const why = hindrance(job, undefined, told);
   if (why !== undefined) return { is: "waiting", why, isHindered: true };
@@ -77,7 +73,7 @@ function withoutPod<Result>(job: Job, told: readonly ToldEvent[]): SeenJob<Resul
 
 type Terminated = NonNullable<V1ContainerStatus["state"]>["terminated"];
 
-/** The program's own words are in the termination message. */
+/** backup.js writes its result to the termination message. */
 function answerOf<Result extends object>(ended: NonNullable<Terminated>): SeenJob<Result> {
   const answer = parsed(ended.message);
   const error = answer && (answer as { readonly error?: unknown }).error;

@@ -1,6 +1,6 @@
 /**
- * VolumeSnapshots, as Kubernetes' CSI controllers have them: not every cluster knows the kind. Whoever may
- * see them may delete them, so each is looked for before it is used.
+ * Looks up CSI VolumeSnapshots and builds volumes from them. Not every Kubernetes cluster has this kind.
+ * Users can delete snapshots, so each is looked up before it is used.
  */
 import type { V1PersistentVolumeClaimSpec, V1Volume } from "@kubernetes/client-node";
 import type { Right } from "../../../api/kinds/rights";
@@ -15,7 +15,7 @@ const GROUP = "snapshot.storage.k8s.io";
 export const SNAPSHOT = { apiVersion: `${GROUP}/v1`, kind: "VolumeSnapshot" } as const;
 const CLASS = { apiVersion: `${GROUP}/v1`, kind: "VolumeSnapshotClass" } as const;
 
-/** For what makes volumes of them. */
+/** For reconcilers that create volumes from snapshots. */
 export const READ_SNAPSHOTS: Right = {
   ...{ apiVersion: SNAPSHOT.apiVersion, kinds: [SNAPSHOT.kind], verbs: ["get"] },
   why: "finds the one that a volume is to be made of",
@@ -36,13 +36,13 @@ export const TAKE_SNAPSHOTS: readonly Right[] = [
   },
 ];
 
-/** Kubernetes' own, as far as it is read. */
+/** The fields of a VolumeSnapshot that Porpoise reads. */
 export interface VolumeSnapshot extends KubeObject {
   readonly status?: {
     readonly readyToUse?: boolean;
-    /** Of the smallest volume that it fits on. */
+    /** The size of the smallest volume that the snapshot can be restored to. */
     readonly restoreSize?: string;
-    /** Since then the data no longer change. */
+    /** The point in time that the snapshot captures. */
     readonly creationTime?: string;
     readonly error?: { readonly message?: string };
   };
@@ -54,13 +54,13 @@ interface SnapshotClass extends KubeObject {
 
 export interface FoundSnapshot {
   readonly name: string;
-  /** Quantity; absent where the storage does not say it. */
+  /** A Kubernetes quantity. Absent if the driver does not report it. */
   readonly size?: string;
 }
 
 export const snapshotRef = (namespace: string, name: string): Ref => ({ ...SNAPSHOT, namespace, name });
 
-/** One that a volume can be made of; else what is lacking, as the end of a sentence. */
+/** Returns the snapshot if it is ready to use, and otherwise what to wait for. */
 export async function findSnapshot(
   kube: Pick<Kube, "get">,
   namespace: string,
@@ -76,7 +76,9 @@ export async function findSnapshot(
 
 const IS_DEFAULT = "snapshot.storage.kubernetes.io/is-default-class";
 
-/** The class for volumes of a driver, its default first; else why there is none, as a sentence. */
+/**
+ * Returns a class for the driver, preferring the default one, or a clause that explains why there is none.
+ */
 export async function findSnapshotClass(
   kube: Pick<Kube, "list">,
   driver: string,
@@ -103,7 +105,7 @@ export async function findSnapshotClass(
 
 const isDefault = ({ metadata }: SnapshotClass): boolean => metadata.annotations?.[IS_DEFAULT] === "true";
 
-/** The claim of a volume that is made of it: at least as large as it needs, whatever was asked for. Pure. */
+/** Raises the requested size to the snapshot's restore size if necessary. Pure. */
 export function claimOf(
   { name, size }: FoundSnapshot,
   spec: V1PersistentVolumeClaimSpec,
@@ -117,13 +119,13 @@ export function claimOf(
   };
 }
 
-/** A volume made of it, which goes with its pod. `storageClass`: that of the volume it was taken of. */
+/** The volume is deleted with its pod. `storageClass` is the class of the snapshotted volume. */
 export async function passingVolume(
   kube: Pick<Kube, "list">,
   snapshot: FoundSnapshot,
   { name, storageClass }: { readonly name: string; readonly storageClass: string | undefined },
 ): Promise<V1Volume> {
-  // Who may not read them takes the class as it is.
+  // Without permission to list StorageClasses, use the given class unchanged.
   const classes = await kube
     .list<StorageClass & KubeObject>({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass" })
     .catch(() => []);
@@ -135,7 +137,7 @@ export async function passingVolume(
   return { name, ephemeral: { volumeClaimTemplate: { spec } } };
 }
 
-/** Where the Job of a restore finds the data of a snapshot that it copies. */
+/** Where a restore Job mounts the snapshot that it copies from. */
 export const SNAPSHOT_PATH = "/snapshot";
 
 export const mountedSnapshot = (volume: V1Volume): PodVolumes => writable(volume, SNAPSHOT_PATH);

@@ -1,4 +1,4 @@
-/** Which backup is restored: one that a MySQLBackup tells of, or a place in a store of the cluster. */
+/** Resolves the backup to restore, from a MySQLBackup or from a path in one of the cluster's stores. */
 import { isOfAll, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { NamedStore } from "../../../api/kinds/storePlace";
@@ -8,7 +8,7 @@ import type { Kube } from "../../../kube/port";
 import { findPlace, type FoundPlace } from "./places";
 import { findSnapshot, type FoundSnapshot } from "./snapshots";
 
-/** The store that it names, as the cluster has it; the first where it names none. */
+/** Returns the named entry of spec.backup.stores, or the first entry if no name is given. */
 export function storeFor(
   { spec }: Cluster,
   name: string | undefined,
@@ -21,14 +21,14 @@ export function storeFor(
   };
 }
 
-/** As the cluster named it when the backup began. */
+/** Returns the store as the cluster defined it when the backup started. */
 export const storeIn = ({ status }: MySQLBackup): NamedStore =>
   (status?.store ?? { name: "" }) as unknown as NamedStore;
 
-/** As people name a backup. */
+/** Identifies a backup in a spec. */
 export interface NamedBackup {
   readonly backup?: string;
-  /** For one whose MySQLBackup is gone. */
+  /** `store` and `path` identify a backup whose MySQLBackup no longer exists. */
   readonly store?: string;
   readonly path?: string;
 }
@@ -36,9 +36,9 @@ export interface NamedBackup {
 export interface Source {
   readonly place: FoundPlace;
   readonly path: string;
-  /** Its data are in this VolumeSnapshot; absent = in the store. */
+  /** The VolumeSnapshot that holds the data. Absent if the data is in the store. */
   readonly snapshot?: FoundSnapshot;
-  /** A dump of some databases. */
+  /** The backup is a dump of selected databases. */
   readonly isPartial?: true;
 }
 
@@ -46,7 +46,7 @@ export type Sought = Source | { readonly waitsFor: string } | { readonly failure
 
 interface Asking {
   readonly cluster: Cluster;
-  /** The namespace in which the backup is named. The Job runs in that of the cluster. */
+  /** The namespace of the MySQLBackup. The Job runs in the cluster's namespace. */
   readonly asking: string;
 }
 
@@ -62,7 +62,6 @@ export async function findSource(
   return "waitsFor" in place ? place : { place, path };
 }
 
-/** As a MySQLBackup has it. */
 async function sourceIn(
   kube: Pick<Kube, "get">,
   named: { readonly namespace: string; readonly name: string },
@@ -73,7 +72,7 @@ async function sourceIn(
   const backup = await kube.get<MySQLBackup & KubeObject>(ref);
   if (!backup) return { waitsFor: `MySQLBackup ${name}, which does not exist` };
   const { clusterNamespace = named.namespace } = backup.spec;
-  // Its store is named by Secrets of that namespace.
+  // The backup's store refers to Secrets in its own cluster's namespace.
   if (clusterNamespace !== home)
     return {
       failure: `MySQLBackup ${name} is of a cluster in ${clusterNamespace}. Name its store and path.`,

@@ -1,17 +1,17 @@
 /**
- * A store on a volume that one node has, and data on volumes that others have: no pod can mount both, however
- * long it waits. Kubernetes says so of the first pod that tries. Pure.
+ * Detects, from the scheduler's message, that the store's volume and the data volumes are bound to different
+ * nodes, so that no pod can ever mount both. Pure.
  */
 import type { FoundPlace } from "../jobs/places";
 import type { Context } from "../../run/context";
 
 /**
- * Reasons of the scheduler that no time mends. All others may pass, as a lack of memory, or pod affinity
- * rules while the member's pod restarts.
+ * Scheduling failures that waiting cannot fix. Others may be transient, such as insufficient memory, or pod
+ * affinity while the member's pod restarts.
  */
 const FOR_EVER = /PersistentVolume's node affinity|control-plane|node affinity\/selector/;
 
-/** @returns why it cannot be, as a sentence; undefined = it may still be */
+/** Returns a failure message, or undefined if the pod may still be scheduled. */
 export function farApart(
   why: string,
   { oneNode: claim }: Pick<FoundPlace, "oneNode">,

@@ -1,12 +1,12 @@
-/** On whose volume a backup is prepared. Pure. */
+/** Chooses the instance on whose volume the restored data is prepared. Pure. */
 import { POD_PATHS } from "../../../api/wire/paths";
 import type { ObservedInstance } from "../../cluster/instance";
 import type { Members } from "../../cluster/members/members";
 
 /**
- * A replica, for its volume is busy meanwhile; the one with the most room. The primary where it has the data
- * alone. Data from before an earlier restore are somebody's last copy: they are neither replaced nor joined
- * by others. `node`: where the store can be mounted; there comes first.
+ * Prefers an instance on `node`, where the store can be mounted; then a replica, because the restore loads
+ * the volume; then the most free space. Skips instances that hold data from before an earlier restore, which
+ * may be the last copy.
  */
 export function chooseInstance(
   { all, leader, lacks }: Members,
