@@ -126,7 +126,7 @@ async function beginJob(context: Context, target: Target, filling: Filling): Pro
     secrets: filling.secrets,
   });
   await ensureJob(kube, job, input);
-  const message = `${doing} into ${claim.name}.`;
+  const message = `${doing} (target volume: ${claim.name}).`;
   await recordEvents({ kube, ...(log && { log }) }, context.cluster, [{ reason: "Started", message }], now);
   return { is: "under way", message };
 }
@@ -158,7 +158,11 @@ async function followJob(context: Context, { target, filling, job }: Following):
   }
   const sinceMs = Date.parse(job.metadata.creationTimestamp ?? "") || context.now.getTime();
   if (seen.is === "waiting" && context.now.getTime() - sinceMs > (target.beginWithinMs ?? Infinity))
-    return { is: "failed", why: `It has not begun in time: it waited for ${seen.why}.`, job: at.name };
+    return {
+      is: "failed",
+      why: `The Job timed out before starting, while waiting for ${seen.why}.`,
+      job: at.name,
+    };
   const input = { ...at, store: filling.place };
   if (seen.is === "waiting") await ensureCompanions(kube, job, input);
   if (seen.is === "waiting" || !seen.progress) await grantProgress(kube, job, { input, pods });

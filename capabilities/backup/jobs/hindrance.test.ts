@@ -70,7 +70,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
       "but request is 12Gi. Set a smaller spec.backup.scratch.size, or raise the limit",
     ],
     [
-      "a quota of storage",
+      "a storage quota",
       [unplaced(NO_CLAIM)],
       [
         said(
@@ -81,7 +81,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
       "limited: requests.storage=40Gi. Set a smaller spec.backup.scratch.size, or raise the limit",
     ],
     [
-      "a quota of volumes",
+      "a volume count quota",
       [unplaced(NO_CLAIM)],
       [
         said(
@@ -92,7 +92,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
       "limited: persistentvolumeclaims=2. Raise the limit",
     ],
     [
-      "a StorageClass that is not there",
+      "a missing StorageClass",
       [unplaced("0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.")],
       [
         said("ProvisioningFailed", 'storageclass.storage.k8s.io "fast" not found', {
@@ -100,26 +100,26 @@ describe("a blocked Job reports the cause and any remedy for", () => {
           name: "one-a1-x-scratch",
         }),
       ],
-      'storageclass.storage.k8s.io "fast" not found. Name another in spec.backup.scratch.storageClass',
+      'storageclass.storage.k8s.io "fast" not found. Set spec.backup.scratch.storageClass to an existing StorageClass',
     ],
     [
-      "a store on a node without room",
+      "a store volume on a node without capacity",
       [
         unplaced(
           "0/3 nodes are available: 1 Insufficient memory, 2 node(s) didn't match PersistentVolume's node affinity.",
         ),
       ],
       [],
-      "node affinity. A volume that it mounts is on a node where it may not run, or has no room",
+      "node affinity. One of the pod's volumes is bound to a node where the pod is not allowed to run or does not fit",
     ],
     [
-      "no node with room",
+      "insufficient capacity on all nodes",
       [unplaced("0/3 nodes are available: 3 Insufficient cpu.")],
       [],
       "3 Insufficient cpu",
     ],
     [
-      "a Secret that is not there",
+      "a missing Secret",
       [creating],
       [
         said("Scheduled", "Successfully assigned retail/one-a1-x to node1", { uid: "pod" }, "Normal"),
@@ -128,7 +128,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
           'MountVolume.SetUp failed for volume "store-credentials" : secret "s3-keys" not found',
         ),
       ],
-      'secret "s3-keys" not found. Make it',
+      'secret "s3-keys" not found. Create the missing Secret or key',
     ],
     [
       "an image that cannot be pulled",
@@ -145,10 +145,10 @@ describe("a blocked Job reports the cause and any remedy for", () => {
         }),
       ],
       [],
-      'Back-off pulling image "x": not found. Mend spec.image or spec.imagePullSecrets',
+      'Back-off pulling image "x": not found. Check spec.image or spec.imagePullSecrets',
     ],
     [
-      "OpenShift",
+      "an OpenShift security context constraint",
       [],
       [
         ofJob(
@@ -156,10 +156,10 @@ describe("a blocked Job reports the cause and any remedy for", () => {
           'Error creating: pods "one-a1-" is forbidden: unable to validate against any security context constraint: [provider "restricted-v2": Forbidden: not usable by user or serviceaccount]',
         ),
       ],
-      "Allow the namespace's accounts nonroot-v2 (docs/install.md, OpenShift)",
+      "Grant the nonroot-v2 SCC to the namespace's ServiceAccounts (docs/install.md, OpenShift)",
     ],
     [
-      "NFS where restricted is enforced",
+      "NFS under the restricted Pod Security level",
       [],
       [
         ofJob(
@@ -167,10 +167,10 @@ describe("a blocked Job reports the cause and any remedy for", () => {
           'Error creating: pods "one-a1-q" is forbidden: violates PodSecurity "restricted:latest": restricted volume types (volume "store" uses restricted volume type "nfs")',
         ),
       ],
-      "Reach the share by a PersistentVolumeClaim (pvc) instead of nfs",
+      "Mount the share through a PersistentVolumeClaim (pvc) instead of nfs",
     ],
     [
-      "a quota of pods",
+      "a pod quota",
       [],
       [
         ofJob(
@@ -181,7 +181,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
       "limited: pods=5. Raise the limit",
     ],
     [
-      "the store's account, which nobody made",
+      "a store's missing ServiceAccount",
       [],
       [
         ofJob(
@@ -189,7 +189,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
           'Error creating: pods "one-a1-" is forbidden: error looking up service account retail/writer: serviceaccount "writer" not found',
         ),
       ],
-      'serviceaccount "writer" not found. Make it, or take serviceAccountName out of the store',
+      'serviceaccount "writer" not found. Create the ServiceAccount, or remove serviceAccountName from the store',
     ],
   ])("%s", (_, pods, told, end) => {
     const { why, isHindered } = waits(pods, told) as { why: string; isHindered: boolean };
@@ -199,7 +199,7 @@ describe("a blocked Job reports the cause and any remedy for", () => {
 
 describe("a Job is not reported as blocked when", () => {
   test.each<[string, readonly Pod[], readonly ToldEvent[]]>([
-    ["nobody has made the volume's claim yet", [unplaced(NO_CLAIM)], []],
+    ["its ephemeral claim has not been created yet", [unplaced(NO_CLAIM)], []],
     [
       "the scheduler does not know the claim yet",
       [
@@ -210,12 +210,12 @@ describe("a Job is not reported as blocked when", () => {
       [],
     ],
     [
-      "its own account comes a moment later",
+      "its own ServiceAccount has not appeared yet",
       [],
       [ofJob("FailedCreate", 'Error creating: … serviceaccount "one-a1" not found')],
     ],
     [
-      "refused once, then made",
+      "its pod was rejected once and then created",
       [],
       [
         ofJob("FailedCreate", "Error creating: exceeded quota"),
@@ -223,10 +223,10 @@ describe("a Job is not reported as blocked when", () => {
       ],
     ],
     [
-      "mounted after all, and its image is pulled",
+      "a mount failure is followed by an image pull",
       [creating],
       [said("FailedMount", "timed out"), said("Pulling", 'Pulling image "x"', { uid: "pod" }, "Normal")],
     ],
-    ["what is said of another pod", [creating], [said("FailedMount", "no", { uid: "another" })]],
+    ["the warning is about another pod", [creating], [said("FailedMount", "no", { uid: "another" })]],
   ])("%s", (_, pods, told) => expect(waits(pods, told)).toMatchObject({ isHindered: false }));
 });

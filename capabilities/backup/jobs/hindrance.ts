@@ -16,8 +16,14 @@ const withoutNumbers = (text: string): string => text.replace(/\d+/g, "");
 /** Returns a `waitsFor` phrase, or undefined if no blocker is known or the blocker is transient. */
 export function hindrance(job: Job, pod: Pod | undefined, told: readonly ToldEvent[]): string | undefined {
   if (!pod) return ofJob(job, told);
-  const words = isPlaced(pod) ? onItsNode(pod, told) : withoutNode(job, pod, told);
-  return words === undefined ? undefined : `its pod ${pod.metadata.name}: ${withRemedy(words)}`;
+  const blocker = describePodBlocker(job, pod, told);
+  return blocker === undefined ? undefined : `pod ${pod.metadata.name} to start: ${blocker}`;
+}
+
+/** Returns the Kubernetes message about a pending pod, with a remedy if one is known. */
+export function describePodBlocker(job: Job, pod: Pod, events: readonly ToldEvent[]): string | undefined {
+  const message = isPlaced(pod) ? onItsNode(pod, events) : withoutNode(job, pod, events);
+  return message === undefined ? undefined : withRemedy(message);
 }
 
 /** The claims of ephemeral volumes are named after the pod. */
@@ -37,7 +43,7 @@ function ofJob({ metadata }: Job, told: readonly ToldEvent[]): string | undefine
   if (last?.reason !== "FailedCreate") return undefined;
   const [isPassing, account] = PASSING.exec(last.message ?? "") ?? [];
   if (isPassing !== undefined && (account === undefined || account === metadata.name)) return undefined;
-  return `Kubernetes to make its pod: ${withRemedy((last.message ?? "").replace(/^Error creating: /, ""))}`;
+  return `Kubernetes to create the Job's pod: ${withRemedy((last.message ?? "").replace(/^Error creating: /, ""))}`;
 }
 
 /** The scheduler ran before the claim of an ephemeral volume was created. */
@@ -78,23 +84,29 @@ const timeOf = ({ lastTimestamp, eventTime, series, metadata }: ToldEvent): numb
 
 /** Remedies by Kubernetes error text. The first match applies. */
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
-  [/security context constraint/, "Allow the namespace's accounts nonroot-v2 (docs/install.md, OpenShift)"],
-  [/restricted volume types.*\bnfs\b/, "Reach the share by a PersistentVolumeClaim (pvc) instead of nfs"],
-  [/violates PodSecurity/, "Change the namespace's level, or what spec.backup.job.pod asks for"],
-  [/service account .* not found/, "Make it, or take serviceAccountName out of the store"],
-  [/secret .* not found|references non-existent secret key/i, "Make it"],
-  [/persistentvolumeclaim "[^"]*" not found/, "Make it, or name another in the store"],
-  [/storageclass\S* "[^"]*" not found/, "Name another in spec.backup.scratch.storageClass"],
+  [
+    /security context constraint/,
+    "Grant the nonroot-v2 SCC to the namespace's ServiceAccounts (docs/install.md, OpenShift)",
+  ],
+  [
+    /restricted volume types.*\bnfs\b/,
+    "Mount the share through a PersistentVolumeClaim (pvc) instead of nfs",
+  ],
+  [/violates PodSecurity/, "Change the namespace's Pod Security level, or adjust spec.backup.job.pod"],
+  [/service account .* not found/, "Create the ServiceAccount, or remove serviceAccountName from the store"],
+  [/secret .* not found|references non-existent secret key/i, "Create the missing Secret or key"],
+  [/persistentvolumeclaim "[^"]*" not found/, "Create the claim, or change the store's pvc.claimName"],
+  [/storageclass\S* "[^"]*" not found/, "Set spec.backup.scratch.storageClass to an existing StorageClass"],
   [
     /-scratch\b.*(usage per PersistentVolumeClaim|exceeded quota.*requested:[^:]*storage=)/,
     "Set a smaller spec.backup.scratch.size, or raise the limit",
   ],
   [
     /PersistentVolume's node affinity/,
-    "A volume that it mounts is on a node where it may not run, or has no room",
+    "One of the pod's volumes is bound to a node where the pod is not allowed to run or does not fit",
   ],
   [/exceeded quota|usage per /, "Raise the limit"],
-  [/\bimage\b.*(not found|unauthorized|denied)|pull access/i, "Mend spec.image or spec.imagePullSecrets"],
+  [/\bimage\b.*(not found|unauthorized|denied)|pull access/i, "Check spec.image or spec.imagePullSecrets"],
 ];
 
 /** Messages from admission policies can be arbitrarily long. */

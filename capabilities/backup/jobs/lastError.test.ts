@@ -26,7 +26,9 @@ async function reasonAfter(change: () => void): Promise<string | undefined> {
 test("reports a fork with its remedy, as a condition and as an event", async () => {
   const gap = { until: now(), gtids: "", number: 4, fork: { timeline: 2, cause: "diverged" } } as const;
   expect(await reasonAfter(() => w.says({ to: now(), gap }))).toBe("ArchiveGap");
-  expect(w.events("ArchiveGap")).toEqual([expect.stringMatching(/started timeline 2 .* Make a MySQLBackup/)]);
+  expect(w.events("ArchiveGap")).toEqual([
+    expect.stringMatching(/started timeline 2 .* Create a MySQLBackup/),
+  ]);
 });
 
 test("keeps a gap and the restorable window while a new archiver pod is silent or failing", async () => {
@@ -65,7 +67,7 @@ test("keeps the error of a backup's failed attempt while the next attempt runs",
   expect(failed()).toMatchObject({
     status: "False",
     reason: "Error",
-    message: "Try 1 failed: Access denied.",
+    message: "Attempt 1 failed: Access denied.",
   });
   w.end("nightly-00000002", GOOD_RESULT);
   await w.run();

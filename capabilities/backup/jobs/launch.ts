@@ -52,7 +52,10 @@ export async function ensureJob(kube: Port, job: Job, input: Input): Promise<Job
   for (const one of companions) await kube.create({ ...one, metadata: { ...one.metadata, ...before } });
   await kube.create(job);
   const stored = await kube.get<Job>(refOf(job));
-  if (!stored) throw new Error(`Job ${input.namespace}/${input.name}: there, then gone; trying again`);
+  if (!stored)
+    throw new Error(
+      `Job ${input.namespace}/${input.name} disappeared immediately after it was created; retrying`,
+    );
   for (const one of companions) {
     const { ownerReferences: now } = ownedBy(stored, one).metadata;
     await kube.patch(refOf(one), { metadata: { ownerReferences: now } });
@@ -144,7 +147,7 @@ async function copiesOf(kube: Pick<Kube, "get">, { name, namespace, store }: Inp
   const copies = wanted.map(async ({ from, to, isRead }): Promise<Secret[]> => {
     if (from === undefined || to === undefined) return [];
     const ref = { apiVersion: "v1", kind: "Secret", namespace: home, name: from };
-    const data = lent(await kube.get<Secret>(ref), `Secret ${home}/${from} of the store`, isRead);
+    const data = lent(await kube.get<Secret>(ref), `the backup store's Secret ${home}/${from}`, isRead);
     const metadata = { name: to, namespace, labels: LABELS };
     return [{ apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data }];
   });
@@ -161,7 +164,7 @@ function lent(
 ): NonNullable<Secret["data"]> {
   if (!found) throw new NotLent(`${what}, which does not exist`);
   if (found.type === "kubernetes.io/service-account-token")
-    throw new NotLent(`${what} to be one of a store: it is the token of a ServiceAccount`);
+    throw new NotLent(`${what} to contain store credentials instead of a ServiceAccount token`);
   const data = Object.entries(found.data ?? {});
   return Object.fromEntries(
     data.filter(([key, value]) => isRead(key, Buffer.from(value, "base64").toString("utf8"))),
@@ -181,7 +184,7 @@ function ownedBy<T extends KubeObject>({ apiVersion, kind, metadata }: KubeObjec
 export function jobRefusal(error: unknown): string | undefined {
   if (error instanceof NotLent) return error.message;
   if (!isUndone(error) || isLeavingNamespace(error)) return undefined;
-  return `Kubernetes to take its Job: ${errorText(error)}`;
+  return `Kubernetes to accept the Job: ${errorText(error)}`;
 }
 
 export const isLeavingNamespace = (error: unknown): boolean =>

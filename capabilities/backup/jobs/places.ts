@@ -70,7 +70,7 @@ export async function findStore(
   const found = await kube.get<MySQLBackupStore>(named);
   if (!found) return { waitsFor: `${what}, which does not exist` };
   if (accessDenial({ metadata: { namespace } }, "useStore", found))
-    return { waitsFor: `${what} to admit ${namespace} in its allowedNamespaces` };
+    return { waitsFor: `${what} to allow namespace ${namespace} in spec.allowedNamespaces` };
   const { allowedNamespaces: _allowed, ...own } = found.spec;
   return { place: own, ...(home !== namespace && { home }) };
 }

@@ -46,7 +46,7 @@ type UnderWay = Extract<SeenJob<GoodResult>, { is: "waiting" | "running" }>;
 
 /** `activity` describes what the Job is doing, without a full stop. */
 export function jobWay(seen: UnderWay, doing: string): string {
-  if (seen.is === "waiting") return `${doing}: waits for ${seen.why}.`;
+  if (seen.is === "waiting") return `${doing}: waiting for ${seen.why}.`;
   if (!seen.progress) return `${doing}.`;
   const { step = "", done = "", total, percent, left } = shownProgress(seen.progress);
   const size = total === undefined ? done : `${done} of ${total}, ${percent ?? ""}`;
@@ -54,4 +54,4 @@ export function jobWay(seen: UnderWay, doing: string): string {
   return `${doing}: ${step}${part}, ${size}${left === undefined ? "" : `, about ${left} left`}.`;
 }
 
-export const restoreWay = (seen: UnderWay, location: string): string => jobWay(seen, `Restores ${location}`);
+export const restoreWay = (seen: UnderWay, location: string): string => jobWay(seen, `Restoring ${location}`);

@@ -9,19 +9,19 @@ export const PROGRAMS: readonly Right[] = [
     apiVersion: "v1",
     kinds: ["ServiceAccount"],
     verbs: APPLY,
-    why: "gives each program of backups an account of its own",
+    why: "gives each backup, restore and archiver pod its own ServiceAccount",
   },
   {
     apiVersion: "rbac.authorization.k8s.io/v1",
     kinds: ["Role", "RoleBinding"],
     verbs: APPLY,
-    why: "lets each program of backups tell its progress on its own pod",
+    why: "allows each backup, restore and archiver pod to report progress in its own annotations",
   },
   {
     apiVersion: "v1",
     kinds: ["Secret"],
     verbs: APPLY,
-    why: "lends a program of backups the credentials of a store in another namespace",
+    why: "copies the credentials of a backup store in another namespace for the pods that use it",
   },
 ];
 
@@ -30,13 +30,13 @@ export const JOBS: readonly Right[] = [
     apiVersion: "batch/v1",
     kinds: ["Job"],
     verbs: ["get", "create", "delete"],
-    why: "copies, restores, deletes and counts backups",
+    why: "takes, restores, deletes and counts backups",
   },
   {
     apiVersion: "storage.k8s.io/v1",
     kinds: ["StorageClass"],
     verbs: ["list"],
-    why: "finds out whether a backup's own volume goes with its pod",
+    why: "checks whether a backup's scratch volume is deleted with its pod",
   },
   ...PROGRAMS,
 ];
@@ -46,5 +46,5 @@ export const FILLED_VOLUMES: Right = {
   apiVersion: "v1",
   kinds: ["PersistentVolumeClaim"],
   verbs: ["get", "create", "patch", "delete"],
-  why: "creates the one that a backup is restored to, and notes there that it is",
+  why: "creates the volume that a backup is restored to and marks it as restored",
 };

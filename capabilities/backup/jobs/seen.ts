@@ -12,7 +12,7 @@ export type SeenJob<Result> =
   | { readonly is: "waiting"; readonly why: string; readonly pod?: string; readonly isHindered?: true }
   | { readonly is: "running"; readonly pod: string; readonly progress?: JobProgress }
   | { readonly is: "done"; readonly result: Result }
-  | { readonly is: "failed"; readonly why: string };
+  | { readonly is: "failed"; readonly why: string; readonly reason?: "DeadlineExceeded" };
 
 export const podOf = ({ metadata }: Job, pods: readonly Pod[]): Pod | undefined =>
   pods.find((pod) => pod.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid));
@@ -29,13 +29,13 @@ export function seenJob<Result extends object>(
   const { phase, containerStatuses = [] } = pod.status ?? {};
   const ended = containerStatuses.find((one) => one.name === "backup")?.state?.terminated;
   if (ended) return answerOf(ended);
-  if (isOver(job)) return { is: "failed", why: TIME_OVER };
-  if (deletionTimestamp !== undefined) return { is: "failed", why: `Its pod ${name} was deleted.` };
+  if (isOver(job)) return TIMED_OUT;
+  if (deletionTimestamp !== undefined) return { is: "failed", why: `Job pod ${name} was deleted.` };
   if (phase === "Failed") return { is: "failed", why: failureOf(pod) };
   if (phase === "Running") return running(pod);
   const why = hindrance(job, pod, told);
   if (why !== undefined) return { is: "waiting", pod: name, why, isHindered: true };
-  return { is: "waiting", pod: name, why: `its pod to start (kubectl describe pod ${name})` };
+  return { is: "waiting", pod: name, why: `pod ${name} to start (see kubectl describe pod ${name})` };
 }
 
 function running<Result>({ metadata: { name, annotations } }: Pod): SeenJob<Result> {
@@ -49,11 +49,15 @@ function failureOf({ metadata, status }: Pod): string {
   const first = initContainerStatuses.find(({ state }) => (state?.terminated?.exitCode ?? 0) !== 0);
   if (first) return endText(first.state?.terminated);
   const why = [reason, message].filter((one) => one !== undefined && one !== "").join(": ");
-  return `Its pod ${metadata.name} failed: ${why}.`;
+  return `Job pod ${metadata.name} failed: ${why}.`;
 }
 
 /** Kubernetes has terminated the Job and its pod. */
-export const TIME_OVER = "Its time was over.";
+const TIMED_OUT = {
+  is: "failed",
+  reason: "DeadlineExceeded",
+  why: "The Job exceeded its deadline.",
+} as const;
 
 const failureIn = ({ status }: Job) =>
   status?.conditions?.find(({ type, status: is }) => type === "Failed" && is === "True");
@@ -62,13 +66,17 @@ const isOver = (job: Job): boolean => failureIn(job)?.reason === "DeadlineExceed
 
 function withoutPod<Result>(job: Job, told: readonly ToldEvent[]): SeenJob<Result> {
   const { metadata, status } = job;
-  if (isOver(job)) return { is: "failed", why: TIME_OVER };
+  if (isOver(job)) return TIMED_OUT;
   const failed = failureIn(job);
   // The Job had a pod, but the pod or its node was deleted.
-  if (failed || (status?.failed ?? 0) > 0) return { is: "failed", why: "Its pod is gone." };
+  if (failed || (status?.failed ?? 0) > 0)
+    return { is: "failed", why: `The pod of Job ${metadata.name} no longer exists.` };
   const why = hindrance(job, undefined, told);
   if (why !== undefined) return { is: "waiting", why, isHindered: true };
-  return { is: "waiting", why: `Kubernetes to make its pod (kubectl describe job ${metadata.name})` };
+  return {
+    is: "waiting",
+    why: `Kubernetes to create the Job's pod (see kubectl describe job ${metadata.name})`,
+  };
 }
 
 type Terminated = NonNullable<V1ContainerStatus["state"]>["terminated"];
@@ -84,8 +92,8 @@ function answerOf<Result extends object>(ended: NonNullable<Terminated>): SeenJo
 
 function endText(ended: Terminated): string {
   const why = ended?.reason === undefined ? "" : ` (${ended.reason})`;
-  const hint = ended?.reason === "OOMKilled" ? " It needs more memory than it has." : "";
-  return `It ended with code ${ended?.exitCode ?? "unknown"}${why} and gave no reason.${hint}`;
+  const hint = ended?.reason === "OOMKilled" ? " It ran out of memory." : "";
+  return `The Job's container exited with code ${ended?.exitCode ?? "unknown"}${why} without reporting an error.${hint}`;
 }
 
 function parsed(text: string | undefined): object | undefined {

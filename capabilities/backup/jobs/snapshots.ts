@@ -18,7 +18,7 @@ const CLASS = { apiVersion: `${GROUP}/v1`, kind: "VolumeSnapshotClass" } as cons
 /** For reconcilers that create volumes from snapshots. */
 export const READ_SNAPSHOTS: Right = {
   ...{ apiVersion: SNAPSHOT.apiVersion, kinds: [SNAPSHOT.kind], verbs: ["get"] },
-  why: "finds the one that a volume is to be made of",
+  why: "finds the snapshot that a volume is restored from",
 };
 
 export const TAKE_SNAPSHOTS: readonly Right[] = [
@@ -28,11 +28,11 @@ export const TAKE_SNAPSHOTS: readonly Right[] = [
       kinds: [SNAPSHOT.kind],
       verbs: ["get", "list", "create", "delete"],
     },
-    why: "takes backups with method snapshot, and looks whether they are still there",
+    why: "takes backups with method snapshot and checks that they still exist",
   },
   {
     ...{ apiVersion: CLASS.apiVersion, kinds: [CLASS.kind], verbs: ["list"] },
-    why: "finds the class that fits a volume's storage",
+    why: "finds the snapshot class for a volume's CSI driver",
   },
 ];
 
@@ -89,7 +89,8 @@ export async function findSnapshotClass(
   } catch (error) {
     if (!isAbsentKind(error)) throw error;
     return {
-      refusal: "this Kubernetes has no VolumeSnapshots: its CSI snapshot controller is not installed",
+      refusal:
+        "this Kubernetes cluster does not support VolumeSnapshots because the CSI snapshot controller is not installed",
     };
   }
   const fit = all
@@ -100,7 +101,7 @@ export async function findSnapshotClass(
   const [first] = fit;
   return first
     ? { name: first.metadata.name }
-    : { refusal: `no VolumeSnapshotClass is for ${driver === "" ? "volumes without a driver" : driver}` };
+    : { refusal: `no VolumeSnapshotClass exists for ${driver === "" ? "volumes without a driver" : driver}` };
 }
 
 const isDefault = ({ metadata }: SnapshotClass): boolean => metadata.annotations?.[IS_DEFAULT] === "true";

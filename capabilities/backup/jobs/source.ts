@@ -17,7 +17,7 @@ export function storeFor(
   const found = name === undefined ? stores[0] : stores.find((store) => store.name === name);
   if (found) return found;
   return {
-    waitsFor: name === undefined ? "a store in spec.backup.stores" : `store ${name} in spec.backup.stores`,
+    waitsFor: `${name === undefined ? "a store" : `store ${name}`} to be added to spec.backup.stores`,
   };
 }
 
@@ -42,7 +42,10 @@ export interface Source {
   readonly isPartial?: true;
 }
 
-export type Sought = Source | { readonly waitsFor: string } | { readonly failure: string };
+export type Sought =
+  | Source
+  | { readonly waitsFor: string; readonly reason?: "BackupInProgress" }
+  | { readonly failure: string };
 
 interface Asking {
   readonly cluster: Cluster;
@@ -75,11 +78,13 @@ async function sourceIn(
   // The backup's store refers to Secrets in its own cluster's namespace.
   if (clusterNamespace !== home)
     return {
-      failure: `MySQLBackup ${name} is of a cluster in ${clusterNamespace}. Name its store and path.`,
+      failure: `MySQLBackup ${name} belongs to a cluster in namespace ${clusterNamespace}. Specify its store and path instead.`,
     };
   const { phase, path: own } = backup.status ?? {};
-  if (phase === "Failed") return { failure: `MySQLBackup ${name} has failed: there is nothing to restore.` };
-  if (phase !== "Succeeded" || own === undefined) return { waitsFor: `MySQLBackup ${name} to succeed` };
+  if (phase === "Failed")
+    return { failure: `MySQLBackup ${name} failed and cannot be restored. Choose another backup.` };
+  if (phase !== "Succeeded" || own === undefined)
+    return { waitsFor: `MySQLBackup ${name} to succeed`, reason: "BackupInProgress" };
   const place = await findPlace(kube, storeIn(backup), home);
   if ("waitsFor" in place) return place;
   const taken = backup.status?.snapshot;

@@ -27,7 +27,7 @@ export function farApart(
   );
   const where = nodes.length === 0 ? "" : ` (${nodes.join(", ")})`;
   return (
-    `The store's volume ${claim} is on a node where no member's data are${where}, and no pod can mount both. ` +
-    "Copy the backup to a store that every node reaches, or make a new cluster of it."
+    `The store's volume ${claim} is on a different node from the members' data volumes${where}, so no pod can mount both. ` +
+    "Copy the backup to a store that every node can reach, or restore it into a new cluster."
   );
 }

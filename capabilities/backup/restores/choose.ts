@@ -23,9 +23,9 @@ export function chooseInstance(
   );
   if (best) return { name: best.name };
   const [first] = fit;
-  if (!first) return { waitsFor: "a member that serves" };
+  if (!first) return { waitsFor: "a healthy instance" };
   const pod = `kubectl exec ${first.name}-0 -c mysql -- rm -r ${POD_PATHS.former}`;
   return {
-    waitsFor: `${first.name} to have room: it keeps the data from before an earlier restore. When nobody needs them: ${pod}`,
+    waitsFor: `the pre-restore data of an earlier restore to be removed from ${first.name}. If you no longer need it, run "${pod}"`,
   };
 }
