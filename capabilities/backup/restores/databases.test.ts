@@ -1,6 +1,6 @@
 /**
- * Single databases brought back, as a person sees it: nothing is closed, and what was there before stays
- * until the conclusion.
+ * Tests restores of individual databases: the cluster stays available, and the pre-restore data remains until
+ * the restore is concluded.
  */
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
@@ -22,21 +22,21 @@ const runs = async (count: number): Promise<void> => {
 const users = (): KubeObject[] => w.kube.all("MySQLUser");
 const jobs = (): string[] => w.jobs().map(({ metadata }) => metadata.name);
 
-/** The part of capabilities/users. */
+/** Simulates the MySQLUser controller. */
 async function letIn(): Promise<void> {
   const conditions = [{ type: "Ready", status: "True", reason: GOOD, message: "It is in MySQL." }];
   for (const user of users()) w.kube.put({ ...user, status: { conditions } } as KubeObject);
   await w.run();
 }
 
-/** The only Job ends so. */
+/** Finishes the only Job with the given result. */
 async function ends(answer: object, exitCode = 0): Promise<void> {
   w.startJobs();
   w.end(jobs()[0] ?? "", answer, exitCode);
   await w.run();
 }
 
-/** They are loaded, and about to be taken into use. */
+/** Advances a restore until the databases are loaded and about to be swapped in. */
 async function loaded(): Promise<void> {
   w.restore("back", { databases: ["shop", "orders"] });
   await runs(2);
@@ -50,7 +50,7 @@ async function served(): Promise<void> {
   await ends({ refused: [] });
 }
 
-test("a Job loads them beside those in use, by an account of its own", async () => {
+test("loads the databases alongside the current ones with a Job that has its own MySQL account", async () => {
   w.restore("back", { databases: ["shop", "orders"], to: { latest: true }, skipGtids: "a:1" });
   await runs(2);
   expect(w.told("back")).toBe("Preparing: Waits for MySQLUser back-00000001 to be in MySQL.");
@@ -64,7 +64,7 @@ test("a Job loads them beside those in use, by an account of its own", async () 
   expect([w.isClosed(), w.orders]).toEqual([false, []]);
 });
 
-test("they change places, and wait for the conclusion; no account is left", async () => {
+test("swaps the databases, removes the account and awaits the conclusion", async () => {
   await loaded();
   expect(jobs()).toEqual(["take-back-00000001"]);
   expect(w.told("back")).toMatch(
@@ -82,7 +82,7 @@ test("they change places, and wait for the conclusion; no account is left", asyn
 test.each([
   ["accept", "Accepted: shop, orders from before is deleted."],
   ["revert", "Reverted: shop, orders is as it was before the restore."],
-] as const)("conclude: %s", async (conclude, told) => {
+] as const)("concludes a database restore with %s and cleans up", async (conclude, told) => {
   await served();
   w.changeRestore("back", { conclude });
   await w.run();
@@ -94,7 +94,7 @@ test.each([
   expect([w.told("back"), users(), jobs()]).toEqual([told, [], []]);
 });
 
-test("what cannot be restored leaves nothing, and says why", async () => {
+test("reports why a database restore failed and leaves nothing behind", async () => {
   w.restore("back", { databases: ["sales"] });
   await runs(2);
   await letIn();
@@ -108,7 +108,7 @@ test("what cannot be restored leaves nothing, and says why", async () => {
   expect([users(), jobs()]).toEqual([[], []]);
 });
 
-test("tables that are busy are tried again", async () => {
+test("retries the swap when tables are busy", async () => {
   await loaded();
   await ends(
     { error: "shop cannot be exchanged: connection 7 of web@10.0.0.1 has a transaction on shop.t" },
@@ -120,7 +120,7 @@ test("tables that are busy are tried again", async () => {
   expect(jobs()).toEqual(["take-back-00000001"]);
 });
 
-test("one that is deleted before takes its data with it; after that those from before stay, and an event says where", async () => {
+test("drops the loaded data if deleted before the swap, and reports where the pre-restore data is if deleted after it", async () => {
   await loaded();
   const gone = new Date(w.nowMs).toISOString();
   await ends({ error: "busy" }, 1);
@@ -146,7 +146,7 @@ test("one that is deleted before takes its data with it; after that those from b
   expect(w.events("Accepted").at(-1)).toContain("the data from before are in porpoise_former_00000002_shop.");
 });
 
-test("with the cluster its account goes", async () => {
+test("removes the restore's account when the cluster is deleted", async () => {
   await loaded();
   expect(users()).toHaveLength(1);
   w.kube.objects.delete("MySQLCluster retail/shop");

@@ -1,7 +1,7 @@
 /**
- * Some databases of a cluster are brought back while the others go on: a Job loads them beside those in use,
- * and they change places in a moment. Those from before stay until the conclusion. Nothing is closed, and no
- * member exchanges its data.
+ * Restores individual databases while the cluster keeps serving. A Job loads them alongside the current ones,
+ * and the two sets are then swapped. The pre-restore databases remain until the restore is concluded. No
+ * member swaps its data directory.
  */
 import type { DatabasesConfig } from "../../../api/wire/backups";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
@@ -35,17 +35,17 @@ interface Work {
 
 export const isOfDatabases = ({ spec }: MySQLRestore): boolean => spec.databases !== undefined;
 
-/** "shop, orders" */
+/** Returns "database shop" or "databases shop, orders". */
 const listOf = ({ spec }: MySQLRestore): string => (spec.databases ?? []).join(", ");
 
-/** Its rules hold, and its backup is there. */
+/** Call this once the restore is validated and its backup is found. */
 export async function beginDatabases({ context, store }: Work, restore: MySQLRestore): Promise<void> {
   const written = await writeRecord(store, restore, begunDatabases(restore, context.now));
   const message = `Restores ${listOf(restore)}${await originOf(context, restore)} beside the databases in use; the cluster serves on meanwhile.`;
   await recordEvent(store, written, "Started", message);
 }
 
-/** One look at one that has begun. */
+/** Advances a started restore by one step. */
 export async function carryOnDatabases(work: Work, restore: MySQLRestore): Promise<void> {
   const { phase, restoredTo, swap } = restore.status ?? {};
   if (phase === "AwaitingConclusion") return concludeDatabases(work, restore);
@@ -101,7 +101,7 @@ async function beginLoading(
 const usedBytes = ({ member }: ObservedInstance): number =>
   (member?.disk?.totalBytes ?? 0) - (member?.disk?.freeBytes ?? 0);
 
-/** Each member gets a copy. */
+/** The loaded databases replicate to every member, so the least free space is the limit. */
 function leastRoom(instances: readonly ObservedInstance[]): DatabasesConfig["room"] {
   const all = instances.flatMap(({ name, member }) =>
     member?.disk === undefined || member.role === "witness"
@@ -120,7 +120,7 @@ async function takeIntoUse(work: Work, restore: MySQLRestore): Promise<void> {
   await taken(work, restore, way.refused);
 }
 
-/** @returns the restore as it is stored now */
+/** Returns the updated restore. */
 async function taken(
   { context, store }: Work,
   restore: MySQLRestore,
@@ -155,7 +155,7 @@ async function concludeDatabases({ context, store }: Work, restore: MySQLRestore
   await removeStepJob(context, restore, conclude);
 }
 
-/** A Job that was killed may have left what it had loaded. */
+/** Cleans up before failing, because a killed Job may have left partly loaded databases. */
 async function giveUp({ context, store }: Work, restore: MySQLRestore, failure: string): Promise<void> {
   const way = await exchangeStep(context, restore, "giveUp");
   if (way.is !== "done" && !isOverdue(context, restore.status?.swap?.closedTime))
@@ -170,11 +170,14 @@ async function giveUp({ context, store }: Work, restore: MySQLRestore, failure: 
 const leftovers = ({ metadata }: MySQLRestore): string =>
   `Databases named porpoise_restored_${restoreId(metadata.uid ?? "")}_… may be left: drop them.`;
 
-/** Nothing waits for ever for a cluster that does not serve. */
+/** Limits the wait for an unavailable cluster. */
 const isOverdue = ({ now }: Context, since: string | undefined): boolean =>
   now.getTime() - Date.parse(since ?? "") > LOST_MS;
 
-/** It is deleted. What is in use stays so; what was never in use goes. */
+/**
+ * Cleans up after a deleted restore. Databases in use stay in use, and those that were never swapped in are
+ * dropped.
+ */
 export async function tidyUpDatabases(work: Work, restore: MySQLRestore): Promise<void> {
   const { context, store } = work;
   const { phase, startTime } = restore.status ?? {};

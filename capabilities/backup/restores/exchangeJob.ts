@@ -1,4 +1,4 @@
-/** The small Job that takes databases into use which lie beside others, or has those from before back. */
+/** Runs the small Job that swaps restored databases in, or reverts, accepts or abandons them. */
 import type { ExchangeConfig, ExchangeResult } from "../../../api/wire/backups";
 import { clusterLabels } from "../../../api/kinds/labels";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
@@ -12,15 +12,14 @@ import { ownerFor, refusalOf } from "./prepare";
 
 type Step = ExchangeConfig["step"];
 
-/** `why`, `waitsFor`: for people. */
+/** `why` and `waitsFor` are for display only. */
 export type StepWay =
   | { readonly is: "under way"; readonly waitsFor: string }
   | { readonly is: "done"; readonly refused: readonly string[] }
   | { readonly is: "failed"; readonly why: string };
 
-/** It waits a minute for a transaction, and five for a primary. */
+/** The Job waits up to a minute for a transaction and five minutes for a primary. */
 const DEADLINE_SECONDS = 1_800;
-/** Between two tries. */
 const PAUSE_MS = 60_000;
 
 const TITLES: Readonly<Record<Step, string>> = {
@@ -37,7 +36,7 @@ const jobOf = ({ name, namespace }: Context, { metadata }: MySQLRestore, step: S
   ...{ namespace, labels: clusterLabels(name, "restore"), store: EXCHANGE_STORE },
 });
 
-/** One look; the Job is made where there is none. One that has failed is made again after a while. */
+/** Checks the step's Job, and creates it if it is missing. A failed Job is recreated after a delay. */
 export const exchangeStep = async (context: Context, restore: MySQLRestore, step: Step): Promise<StepWay> =>
   (await seeStep(context, restore, step)) ?? makeStep(context, restore, step);
 
@@ -66,7 +65,7 @@ async function makeStep(context: Context, restore: MySQLRestore, step: Step): Pr
 export const removeStepJob = (context: Context, restore: MySQLRestore, step: Step): Promise<void> =>
   removeJob(context.kube, jobOf(context, restore, step));
 
-/** @returns undefined where there is no such Job */
+/** Returns undefined if the step has no Job. */
 export async function seeStep(
   context: Context,
   restore: MySQLRestore,

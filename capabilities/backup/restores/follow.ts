@@ -1,4 +1,4 @@
-/** What is written about a restore in place, and told in events. */
+/** Writes the status and events of an in-place restore. */
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { asideName, restoreId } from "../../../api/wire/setAside";
@@ -8,7 +8,7 @@ import type { RestoreStore } from "./kind";
 import type { Preparation } from "./prepare";
 import { ended, told, waiting, type End } from "./record";
 
-/** Says why, and that it waits, once. */
+/** Records why the restore is waiting, and emits an event the first time. */
 export async function keepWaiting(
   store: RestoreStore,
   restore: MySQLRestore,
@@ -19,7 +19,7 @@ export async function keepWaiting(
   if (isNew) await recordEvent(store, restore, "Queued", `Waits for ${waitsFor}.`);
 }
 
-/** How far its Job is. What stands in the Job's way is an event, too, when it is news. */
+/** Records the Job's progress, and emits an event when its blocker has changed. */
 export async function noteWay(
   store: RestoreStore,
   restore: MySQLRestore,
@@ -31,7 +31,7 @@ export async function noteWay(
   if (isHindered && isNews(message, before)) await recordEvent(store, restore, "Refused", message);
 }
 
-/** Writes how it ended, with an event; nothing more will be done with it. */
+/** Records the final status, emits an event and stops tracking the restore. */
 export async function close(store: RestoreStore, restore: MySQLRestore, end: End): Promise<void> {
   await writeRecord(store, restore, ended(restore, end, store.now));
   await recordEvent(store, restore, end.phase, end.message);
@@ -39,7 +39,10 @@ export async function close(store: RestoreStore, restore: MySQLRestore, end: End
   store.open.forget(store.cluster, { namespace, name });
 }
 
-/** It is deleted. Data that nobody has concluded about stay where they are, and the event says where. */
+/**
+ * Removes a deleted restore's finalizer. If it was not concluded, the pre-restore data is kept and an event
+ * says where.
+ */
 export async function release(store: RestoreStore, restore: MySQLRestore): Promise<void> {
   const { phase } = restore.status ?? {};
   if (phase === "AwaitingConclusion" || phase === "Swapping") {
@@ -60,6 +63,6 @@ function keptBy(restore: MySQLRestore): string {
   return `${instance} keeps the data from before in ${POD_PATHS.former}. When nobody needs them: ${remove}`;
 }
 
-/** Databases that hold the data from before, of a restore of single ones. */
+/** Returns the databases that hold the pre-restore data after a restore of individual databases. */
 export const formerOf = ({ metadata, spec }: MySQLRestore): readonly string[] =>
   (spec.databases ?? []).map((name) => asideName(restoreId(metadata.uid ?? ""), "former", name));

@@ -1,6 +1,6 @@
 /**
- * Every write of the controller during a restore fails once, before or after it has taken effect. The restore
- * must end as an undisturbed one does. Whole runs of the controller.
+ * Fails each of the controller's writes during a restore once, before or after it takes effect. The restore
+ * must reach the same result as an undisturbed one.
  */
 import { describe, expect, test } from "vitest";
 import { GOOD } from "../../../api/kinds/conditions";
@@ -22,7 +22,7 @@ const WRITES_PER_TEST = 4;
 class InterruptedRestores extends PlayedRestores {
   writes = 0;
   canFail: (written: KubeObject | Ref) => boolean = () => true;
-  /** The answer of the next Job that ends. */
+  /** The result of the next Job that finishes. */
   answer: object = { ...GOOD_RESULT, refused: ["view shop.broken"] };
 
   failWrite(number: number, when: "before" | "after"): void {
@@ -40,7 +40,7 @@ class InterruptedRestores extends PlayedRestores {
     for (const method of ["restore", "transfer"]) wrap(this.agents, method);
   }
 
-  /** Runs the controller, and plays Kubernetes and the Jobs between the runs. */
+  /** Runs the controller, and simulates Kubernetes and the Jobs between reconciles. */
   async runUntil(isDone: () => boolean, playAgents?: () => void): Promise<void> {
     for (let run = 0; run < RUNS_MAX; run += 1) {
       await this.run().catch((error: Error) => expect(error.message).toContain("injected"));
@@ -61,7 +61,9 @@ class InterruptedRestores extends PlayedRestores {
 }
 
 type Conclusion = "accept" | "revert";
-/** Calls `arm` where the failures are to begin. @returns what must not depend on them */
+/**
+ * Calls `arm` where failure injection should start, and returns a result that the failures must not affect.
+ */
 type Scenario = (w: InterruptedRestores, arm: () => void) => Promise<unknown>;
 
 const newCluster: Scenario = async (w, arm) => {
@@ -206,7 +208,7 @@ describe.each<[string, Scenario]>([
   }
 });
 
-test("keeps the error of a failed exchange visible until a retry succeeds", async () => {
+test("keeps the error of a failed database swap visible until a retry succeeds", async () => {
   const w = new InterruptedRestores();
   const failed = () => w.stored("back").status?.conditions?.find(({ type }) => type === "Failed");
   const isTaking = (): boolean => w.told("back").includes("Waits for Job take-");

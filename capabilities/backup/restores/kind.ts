@@ -1,4 +1,4 @@
-/** MySQLRestores as records: which of them are open, and how they stand. */
+/** Defines MySQLRestore as a record kind. */
 import { FINALIZER } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../../api/kinds/mysqlrestore";
@@ -11,10 +11,9 @@ import type { RecordKind } from "../../records/kind";
 import type { OpenRecords } from "../../records/openRecords";
 import type { RecordStore } from "../../records/store";
 
-/** What is wrong with this restore of this cluster: the webhooks' rules again. */
+/** Repeats the admission webhook's validation of a restore against its cluster. */
 export type RestoreRules = (restore: MySQLRestore, cluster: MySQLCluster) => readonly Problem[];
 
-/** What the controller knows of restores in place. */
 export interface Restores {
   readonly open: OpenRecords<MySQLRestore>;
   readonly rules: RestoreRules;
@@ -54,11 +53,11 @@ export const RIGHTS: readonly Right[] = [
   },
 ];
 
-/** Whether something was done for it that is not concluded. */
+/** Returns whether the restore has started and is not concluded yet. */
 export const isBegun = ({ status }: Pick<MySQLRestore, "status">): boolean =>
   BEGUN.includes(status?.phase ?? "");
 
-/** Deleted, and waits for us to tidy up after it. */
+/** Returns whether the restore is deleted but still has the controller's finalizer. */
 export function isHeld({ metadata }: Pick<MySQLRestore, "metadata">): boolean {
   return metadata.deletionTimestamp !== undefined && (metadata.finalizers ?? []).includes(FINALIZER);
 }

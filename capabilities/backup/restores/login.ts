@@ -1,6 +1,6 @@
 /**
- * The account by which a Job reaches the cluster's primary: a MySQLUser of the restore's own, for as long as
- * the Job runs. So no cluster has an account that may do so much all the time.
+ * Manages the MySQLUser with which a restore's Job connects to the primary. The account is highly privileged,
+ * so it exists only while the Job needs it.
  */
 import { GOOD } from "../../../api/kinds/conditions";
 import { clusterLabels } from "../../../api/kinds/labels";
@@ -24,8 +24,8 @@ const refOf = ({ namespace }: Pick<Context, "namespace">, { metadata }: MySQLRes
 });
 
 /**
- * Makes it where there is none. @returns what it waits for, as the end of a sentence; undefined = the account
- * is in MySQL
+ * Creates the MySQLUser if it is missing. Returns a `waitsFor` phrase, or undefined once the account exists
+ * in MySQL.
  */
 export async function ensureLogin(context: Context, restore: MySQLRestore): Promise<string | undefined> {
   const { kube, cluster, name: clusterName } = context;
@@ -49,11 +49,11 @@ export async function ensureLogin(context: Context, restore: MySQLRestore): Prom
   return `MySQLUser ${ref.name} to be in MySQL${ready ? `: ${ready.message.replace(/\.$/, "")}` : ""}`;
 }
 
-/** It goes from MySQL, too (capabilities/users). */
+/** Deleting the MySQLUser also drops the account in MySQL. */
 export const removeLogin = (place: NamespaceAccess, restore: MySQLRestore): Promise<void> =>
   place.kube.delete(refOf(place, restore));
 
-/** Its Secret, as capabilities/users writes it, where the Job reads it. */
+/** Mounts the connection Secret that the controller generates for the MySQLUser. */
 export const loginSecret = ({ metadata }: MySQLRestore): readonly PodVolumes[] => [
   readOnly(secretVolume("login", `${jobName(metadata)}-mysql`, KEYS), BACKUP_PATHS.login),
 ];

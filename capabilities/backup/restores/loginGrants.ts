@@ -1,11 +1,9 @@
-/**
- * What the account of a Job may that brings databases back: all that a database may have, by whoever made it.
- */
+/** Returns the grants that a restore Job needs to recreate any database object, whatever its definer. */
 import type { MySQLUserSpec } from "../../../api/kinds/mysqluser";
 import { abilitiesOf } from "../../../api/mysql/series";
 
 export const loginGrants = (version: string | number): NonNullable<MySQLUserSpec["grants"]> => [
   { scope: "*.*", preset: "admin", grantOption: true },
-  // Views and programs keep their definers, also one that is gone.
+  // Views and stored programs keep their definers, even definers that no longer exist.
   { scope: "*.*", privileges: [...abilitiesOf(version).anyDefiner] },
 ];

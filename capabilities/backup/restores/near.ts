@@ -1,13 +1,16 @@
-/** Where a store on a volume can be mounted that only one node has at a time. */
+/** Finds the node of a store volume that only one node can mount at a time. */
 import { claimLabel } from "../jobs/sameNode";
 import type { FoundPlace } from "../jobs/places";
 import type { KubeObject, Pod } from "../../../kube/objects";
 import type { Kube } from "../../../kube/port";
 
-/** Kubernetes' scheduler writes it when it has chosen the node that the volume is made on. */
+/** The scheduler sets this annotation when it chooses the node on which to provision the volume. */
 const SELECTED = "volume.kubernetes.io/selected-node";
 
-/** The node of who has it mounted now, else the one that it was made on; undefined = any will do. */
+/**
+ * Returns the node that has the volume mounted, or else the node it was provisioned on, or undefined if any
+ * node will do.
+ */
 export async function nodeOfStore(
   kube: Pick<Kube, "get" | "list">,
   place: FoundPlace,

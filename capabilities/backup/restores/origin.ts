@@ -1,6 +1,6 @@
 /**
- * Whose data a backup has: two clusters of a namespace may have backups of like names, and one letter is
- * enough.
+ * Names the cluster that a backup came from. Backups of different clusters can have similar names, so a typo
+ * can select the wrong cluster's data.
  */
 import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
@@ -10,7 +10,9 @@ import type { Context } from "../../run/context";
 
 const ID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
-/** @returns " of cluster again" for sentences; empty where it is this cluster's own, or nobody knows */
+/**
+ * Returns a suffix such as " from cluster shop", or an empty string if the origin is this cluster or unknown.
+ */
 export async function originOf(
   {
     kube,

@@ -1,6 +1,6 @@
 /**
- * The Job that prepares the data: it mounts the volume of a member that serves on, so it runs on that
- * member's node, and leaves everything on the volume alone but one folder.
+ * Runs the Job that prepares the restored data. The Job mounts the volume of a member that keeps serving, so
+ * it runs on that member's node and writes to only one directory.
  */
 import type { V1Affinity } from "@kubernetes/client-node";
 import type { RestoreConfig } from "../../../api/wire/backups";
@@ -33,14 +33,14 @@ import { withImage, type Cloning } from "../jobs/cloning";
 import { farApart } from "./apart";
 import { findCloning } from "./followed";
 
-/** How the preparation stands. `waitsFor`, `message` are for people. */
+/** `waitsFor` and `message` are for display only. */
 export type Preparation =
   | { readonly is: "waiting"; readonly waitsFor: string }
   | {
       readonly is: "running";
       readonly message: string;
       readonly replays: boolean;
-      /** Something stands in its way, and may stay there. */
+      /** The Job is blocked by something that may not resolve automatically. */
       readonly isHindered?: true;
     }
   | { readonly is: "done"; readonly restoredTo: string }
@@ -56,7 +56,7 @@ export interface Beginning {
   readonly at: Pick<JobInput, "name" | "namespace" | "labels">;
 }
 
-/** A backup, or the way to another cluster: then `path` is what people read. */
+/** A backup, or a clone of another cluster. For a clone, `path` is only a description. */
 type Data = Source & { readonly cloning?: Cloning };
 
 export async function findData(
@@ -73,8 +73,8 @@ export async function findData(
 }
 
 /**
- * Makes the Job where there is none, and looks at it. `begin`: makes another one than that beside a member's
- * data.
+ * Creates the Job if it is missing, and otherwise checks it. By default the Job restores onto a member's
+ * volume.
  */
 export async function prepare(
   context: Context,
@@ -97,7 +97,7 @@ export async function prepare(
   return seenWay(context, job, { input, location });
 }
 
-/** How its Job is, and what that still needs. */
+/** Checks the Job and creates any dependencies that it still lacks. */
 async function seenWay(
   context: Context,
   job: Job,
@@ -120,15 +120,14 @@ async function seenWay(
   }
   const apart = farApart(seen.why, input.store, context);
   if (apart !== undefined) return { is: "failed", why: apart };
-  await refusalOf(() => ensureCompanions(kube, job, input)); // Told of its pod.
+  await refusalOf(() => ensureCompanions(kube, job, input)); // A rejection is reported through the pod.
   await grantProgress(kube, job, { input, pods });
   const hindered = seen.isHindered === true && { isHindered: true as const };
   return { is: "running", message: restoreWay(seen, location), replays: false, ...hindered };
 }
 
 /**
- * What a person must mend before there is a Job, as the end of a sentence "waits for". @throws what is
- * nobody's affair
+ * Runs `create`, and returns a `waitsFor` phrase for an error that the user must fix. Rethrows other errors.
  */
 export async function refusalOf(make: () => Promise<void>): Promise<string | undefined> {
   try {
@@ -144,7 +143,7 @@ export async function refusalOf(make: () => Promise<void>): Promise<string | und
 export const endPreparation = ({ kube, namespace }: Context, restore: MySQLRestore): Promise<void> =>
   removeJob(kube, restoreJobOf(restore, namespace));
 
-/** What every Job is told that restores a backup. */
+/** Builds the configuration that all restore Jobs share. */
 export function restoreConfigOf(
   { cluster }: Context,
   { spec: { to, skipGtids } }: MySQLRestore,
@@ -161,7 +160,7 @@ export function restoreConfigOf(
   };
 }
 
-/** The data of a snapshot come by a volume that is made of it and goes with the Job's pod. */
+/** Provides a snapshot's data through an ephemeral volume that is deleted with the Job's pod. */
 export async function snapshotOfSource(
   { kube, cluster }: Context,
   { snapshot }: Source,
@@ -208,7 +207,7 @@ async function beginBeside(
   await ensureJob(kube, job, input);
 }
 
-/** A volume that one node can mount is shared by the pods of that node. */
+/** Pods on the same node can share a ReadWriteOnce volume. */
 const besideInstance = (cluster: string, instance: string): V1Affinity => ({
   podAffinity: {
     requiredDuringSchedulingIgnoredDuringExecution: [
@@ -220,7 +219,10 @@ const besideInstance = (cluster: string, instance: string): V1Affinity => ({
   },
 });
 
-/** An owner is of the same namespace: the MySQLRestore where it is, else the cluster. */
+/**
+ * An owner must be in the Job's namespace, so the cluster owns the Job of a MySQLRestore from another
+ * namespace.
+ */
 export function ownerFor(restore: MySQLRestore, cluster: Context["cluster"]): OwnerReference {
   const isNear = restore.metadata.namespace === cluster.metadata.namespace;
   const { apiVersion, kind, metadata } = isNear ? restore : cluster;

@@ -1,6 +1,6 @@
 /**
- * Carries out the restores in place of one cluster, one after the other, in the cluster's own run. What is
- * about to be done is on record before it is done: a controller that starts anew goes on there.
+ * Runs a cluster's in-place restores one at a time, as part of the cluster's reconcile. Each action is
+ * recorded before it is taken, so that a restarted controller can resume.
  */
 import { keepsAccounts } from "../../../api/wire/earlierReleases";
 import { randomUUID } from "node:crypto";
@@ -41,7 +41,7 @@ export async function reconcileRestores(context: Context, known: Restores): Prom
   return closing;
 }
 
-/** A cluster that is closed in this very run: what comes after it, as a backup, begins nothing. */
+/** Set when this reconcile closes the cluster, so that later reconcilers, such as backups, start nothing. */
 type Closing = { exchange?: Observed["exchange"] };
 
 interface Work {
@@ -124,7 +124,6 @@ async function conclude(work: Work, restore: MySQLRestore): Promise<void> {
   return close(store, restore, { phase: "Accepted", message });
 }
 
-/** Carries out what was decided about an exchange. */
 async function takeStep(work: Work, restore: MySQLRestore, step: SwapStep): Promise<void> {
   const { context, store } = work;
   const { now } = context;
@@ -163,10 +162,10 @@ async function order({ context, store }: Work, restore: MySQLRestore): Promise<v
     clusterId,
     ...(follows && { follows }),
   });
-  // Not heard, or not known whether: asked again until it says so.
+  // The request may or may not have arrived, so it is repeated until the agent responds.
   if ("silent" in answer) return keepWaiting(store, restore, answer.silent);
   if (!("refused" in answer)) return tellOfAccounts(store, restore, answer);
-  // One that has exchanged its data already is of another cluster: this one cannot go on as it was.
+  // A member that has already swapped its data has a new cluster ID, so the cluster cannot simply reopen.
   if (restore.status?.swap?.failure !== undefined) return keepWaiting(store, restore, answer.refused);
   await writeRecord(store, restore, reopened(restore, answer.refused, context.now));
 }
@@ -199,7 +198,7 @@ async function finish({ context, store }: Work, restore: MySQLRestore): Promise<
   return close(store, restore, { phase: "Failed", message: `${sentence(swap.failure)} ${back}.` });
 }
 
-/** Leadership first: whose data are set aside must have all that was committed. */
+/** Makes the restoring member the primary first, so that the data it sets aside contains every commit. */
 async function transfer({ context, store }: Work, restore: MySQLRestore, from: string): Promise<void> {
   const { instance: to = "" } = restore.status ?? {};
   const leader = context.observed.instances?.find(({ name }) => name === from);
@@ -214,7 +213,7 @@ async function transfer({ context, store }: Work, restore: MySQLRestore, from: s
   await keepWaiting(store, restore, answer.accepted ? waitsFor : `${waitsFor}: ${answer.reason}`);
 }
 
-/** @returns why it was not done; undefined = it was */
+/** Returns why the data could not be deleted, or undefined on success. */
 async function discard(
   context: Context,
   restore: MySQLRestore,
@@ -227,7 +226,7 @@ async function discard(
 
 type Told = RestoreAnswer | { readonly refused: string } | { readonly silent: string };
 
-/** The agent of the instance whose volume it is. */
+/** Sends a request to the agent of the restoring instance. */
 async function tell(context: Context, restore: MySQLRestore, wanted: RestoreRequest): Promise<Told> {
   const { instance = "" } = restore.status ?? {};
   const found = context.observed.instances?.find(({ name }) => name === instance);
@@ -239,7 +238,10 @@ async function tell(context: Context, restore: MySQLRestore, wanted: RestoreRequ
     .catch((error: unknown) => ({ silent: `${instance} to answer (${errorText(error)})` }));
 }
 
-/** It is deleted. An exchange that is under way ends first: half of it is of no use to anybody. */
+/**
+ * Cleans up after a deleted restore. A swap in progress is completed first, because a partial swap is
+ * unusable.
+ */
 async function tidyUp({ context, store, known }: Work, restore: MySQLRestore): Promise<void> {
   if (isOfDatabases(restore)) return tidyUpDatabases({ context, store }, restore);
   const { phase, swap } = restore.status ?? {};
@@ -255,7 +257,10 @@ async function tidyUp({ context, store, known }: Work, restore: MySQLRestore): P
   await release(store, restore);
 }
 
-/** What goes first. To have the data of before back, nobody waits for members that copy the others. */
+/**
+ * Returns the activity that must finish first. A revert is urgent and does not wait for members that are
+ * cloning.
+ */
 function busyWith(context: Context, isUrgent = false): string | undefined {
   const { operation } = context.observed;
   if (operation) return `MySQLOperation ${operation.name} to end`;

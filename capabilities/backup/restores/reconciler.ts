@@ -1,7 +1,7 @@
 /**
- * MySQLRestore: the data of a cluster are replaced by those of a backup, and can be brought back. Two
- * features: the first says, before the members are told what is wanted of them, whether anybody may lead; the
- * second carries the restore out.
+ * A MySQLRestore replaces a cluster's data with a backup, reversibly. It takes two reconcilers: the first
+ * decides whether the cluster may have a primary, before the members receive their intents, and the second
+ * runs the restore.
  */
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { formatProblem } from "../../../api/kinds/problem";
@@ -24,7 +24,7 @@ export const openRestoresBy = (
   isAdmitted?: (cluster: string, namespace: string) => boolean,
 ): OpenRecords<MySQLRestore> => new OpenRecords(RESTORES, isAdmitted);
 
-/** Comes before members: they are told by it. */
+/** Runs before the members reconciler, which passes the result to the agents. */
 export const createDataSwapReconciler = (known: Restores): Reconciler => ({
   name: "exchange",
   async reconcile(context) {
@@ -40,7 +40,10 @@ export const createDataSwapReconciler = (known: Restores): Reconciler => ({
   },
 });
 
-/** Comes after members and operations: it needs their answers, and their turn. */
+/**
+ * Runs after the members and operations reconcilers, because it needs the members' statuses and yields to
+ * operations.
+ */
 export const createRestoreReconciler = (known: Restores): Reconciler => ({
   name: "restores",
   rights: [...RIGHTS, ...JOBS],
@@ -49,7 +52,7 @@ export const createRestoreReconciler = (known: Restores): Reconciler => ({
   hold: (held, ports) => hold(known, held, ports),
 });
 
-/** What has begun stands still with its cluster; what is deleted lets go. */
+/** While the cluster is not being reconciled, started restores pause and deleted ones are released. */
 async function hold({ open }: Restores, held: HeldCluster, ports: HoldPorts): Promise<number | undefined> {
   const store = openStore(ports, open, held);
   if (!store) return undefined;
@@ -72,7 +75,7 @@ async function hold({ open }: Restores, held: HeldCluster, ports: HoldPorts): Pr
 const stillClosed = ({ status }: MySQLRestore): string =>
   status?.phase === "Swapping" ? "; until then nobody takes writes, for its data are being exchanged" : "";
 
-/** All restores there are. @returns the keys of clusters that have something to do */
+/** Sweeps all restores and returns the keys of the clusters that need a reconcile. */
 export function sweepRestores(
   { kube, log, open }: { readonly kube: Kube; readonly log?: Log; readonly open: OpenRecords<MySQLRestore> },
   now: Date,

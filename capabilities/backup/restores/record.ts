@@ -1,4 +1,4 @@
-/** MySQLRestore.status: how a restore in place waits, goes on and ends. Pure; time is an argument. */
+/** Builds MySQLRestore.status for each stage of an in-place restore. Pure. */
 import {
   GOOD,
   setCondition,
@@ -10,7 +10,7 @@ import type { MySQLRestore, MySQLRestoreStatus } from "../../../api/kinds/mysqlr
 import { rfc3339 } from "../../../kube/time";
 import { attemptError, lastErrorIn } from "../jobs/lastError";
 
-/** The schema's bound. */
+/** The limit in the CRD schema. */
 const MESSAGE_MAX = 4_000;
 
 export const sentence = (text: string): string => (text.endsWith(".") ? text : `${text}.`);
@@ -30,8 +30,8 @@ const withCondition = (status: MySQLRestoreStatus, condition: Observed, now: Dat
 });
 
 /**
- * It waits, or something is under way. `message`: a sentence. `isHeldUp`: then nobody may read that all is
- * well.
+ * Builds the status of an unfinished restore. With `isHeldUp`, the Failed condition repeats the message
+ * instead of reporting no errors.
  */
 export function told(
   { metadata, status = {} }: MySQLRestore,
@@ -59,7 +59,7 @@ export function waiting(restore: MySQLRestore, waitsFor: string, now: Date): MyS
 export const retrying = (restore: MySQLRestore, why: string, now: Date): MySQLRestoreStatus =>
   withCondition(waiting(restore, `another try: ${why}`, now), attemptError(sentence(why)), now);
 
-/** Written before its Job is made. */
+/** This status is written before the Job is created. */
 export function begun(
   restore: MySQLRestore,
   { instance, origin }: { readonly instance: string; readonly origin: string },
@@ -70,13 +70,13 @@ export function begun(
   return { ...status, phase: "Preparing", instance, startTime: rfc3339(now) };
 }
 
-/** The data are whole, beside those in use. */
+/** The restored data is complete but not in use yet. */
 export const prepared = (status: MySQLRestoreStatus, restoredTo: string): MySQLRestoreStatus => ({
   ...status,
   restoredTo: restoredTo.slice(0, 1_024),
 });
 
-/** From now on nobody may lead until `clusterId` does. */
+/** From this status on, only a member with the new `clusterId` may become the primary. */
 export function closed(
   restore: MySQLRestore,
   { clusterId, failure }: { readonly clusterId: string; readonly failure?: string },
@@ -93,13 +93,16 @@ export function closed(
   };
 }
 
-/** Before the order is sent: whoever goes on must know that it may have arrived. */
+/**
+ * This status is written before the swap request is sent, so that any controller knows that it may have
+ * arrived.
+ */
 export const ordered = ({ status = {} }: MySQLRestore, now: Date): MySQLRestoreStatus => ({
   ...status,
   swap: { ...status.swap, orderedTime: status.swap?.orderedTime ?? rfc3339(now) },
 });
 
-/** The cluster goes on as it was. Of the try its time is kept: the next one waits. */
+/** The cluster resumes with its current data. The time of the attempt is kept to delay the next one. */
 export function reopened(restore: MySQLRestore, why: string, now: Date): MySQLRestoreStatus {
   const isBack = restore.spec.conclude === "revert";
   const message = `Not exchanged: ${why}. The cluster goes on as it was; it is tried again in a minute.`;
@@ -113,7 +116,7 @@ export function reopened(restore: MySQLRestore, why: string, now: Date): MySQLRe
   };
 }
 
-/** What a person is to do now. */
+/** The message tells the user how to conclude the restore. */
 export function awaiting(restore: MySQLRestore, origin: string, now: Date): MySQLRestoreStatus {
   const { restoredTo = "", instance = "" } = restore.status ?? {};
   const back =
@@ -125,13 +128,13 @@ export function awaiting(restore: MySQLRestore, origin: string, now: Date): MySQ
   return { ...withCondition(status, NO_ERROR, now), phase: "AwaitingConclusion" };
 }
 
-/** Of single databases: before anything is made for it. */
+/** This status is written before any object is created for the restore. */
 export function begunDatabases(restore: MySQLRestore, now: Date): MySQLRestoreStatus {
   const status = told(restore, { reason: "Running", message: "Loads them beside those in use." }, now);
   return { ...status, phase: "Preparing", startTime: rfc3339(now) };
 }
 
-/** They cannot be restored; what was loaded of them goes first. */
+/** The databases cannot be restored. The restore fails once the partly loaded data is dropped. */
 export function givenUp(restore: MySQLRestore, failure: string, now: Date): MySQLRestoreStatus {
   const status = told(restore, { reason: "Running", message: `Not restored: ${sentence(failure)}` }, now);
   return {
@@ -142,11 +145,11 @@ export function givenUp(restore: MySQLRestore, failure: string, now: Date): MySQ
 }
 
 export interface Taken {
-  /** As originOf has it. */
+  /** The result of `describeRestoreOrigin`. */
   readonly origin: string;
   readonly databases: string;
   readonly former: string;
-  /** What MySQL did not make again. */
+  /** The objects that MySQL could not recreate. */
   readonly refused: readonly string[];
 }
 
@@ -166,7 +169,7 @@ export function awaitingDatabases(
 export interface End {
   readonly phase: "Accepted" | "Reverted" | "Failed";
   readonly why?: FailedWhy;
-  /** A sentence. */
+  /** A complete sentence. */
   readonly message: string;
 }
 

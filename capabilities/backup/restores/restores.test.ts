@@ -1,7 +1,4 @@
-/**
- * A restore in place as a person sees it: prepared while the cluster serves, exchanged in seconds, concluded
- * by a word.
- */
+/** Tests an in-place restore through its three stages: preparation, the data swap and the conclusion. */
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import { refuse } from "../../../api/kinds/problem";
@@ -21,7 +18,7 @@ const runs = async (count: number): Promise<void> => {
   for (let i = 0; i < count; i++) await w.run();
 };
 
-/** Its data are prepared on shop-1. */
+/** Advances a restore until its data is prepared on shop-1. */
 async function prepared(): Promise<void> {
   w.restore("back");
   await runs(2);
@@ -30,7 +27,7 @@ async function prepared(): Promise<void> {
   await w.run();
 }
 
-/** It waits for its conclusion. */
+/** Advances a restore to AwaitingConclusion. */
 async function served(): Promise<void> {
   await prepared();
   w.openMembers("shop-1");
@@ -38,13 +35,13 @@ async function served(): Promise<void> {
   w.closeMembers();
   await w.run();
   w.exchanged("shop-1");
-  await runs(2); // The first takes the new id over.
+  await runs(2); // The first reconcile adopts the new cluster ID.
   w.openMembers("shop-1");
   await w.run();
 }
 
-describe("prepared", () => {
-  test("on a replica, by a Job beside it; the cluster serves on", async () => {
+describe("preparing an in-place restore", () => {
+  test("runs a Job on a replica's volume while the cluster stays available", async () => {
     w.restore("back");
     await w.run();
     expect(w.told("back")).toBe("Preparing: Prepares the data beside those in use on shop-1.");
@@ -64,7 +61,7 @@ describe("prepared", () => {
     expect(w.told("back")).toContain("fetching, 1Gi of 2Gi, 50%");
   });
 
-  test("what fails leaves nothing, and says why", async () => {
+  test("reports a failure and leaves nothing behind", async () => {
     w.restore("back");
     await runs(2);
     w.startJobs();
@@ -76,7 +73,7 @@ describe("prepared", () => {
     expect([w.jobs(), w.orders]).toEqual([[], ["discard prepared of shop-1"]]);
   });
 
-  test("rules are asked again, and what is not there is waited for", async () => {
+  test("keeps a restore waiting when it cannot start", async () => {
     w.restoreRules = () => [refuse(["spec", "confirm"], "no", { got: "", remedy: "Do." })];
     w.restore("refused");
     w.restoreRules = () => [];
@@ -85,7 +82,7 @@ describe("prepared", () => {
     expect(w.told("back")).toMatch(/Waits for/);
   });
 
-  test("one at a time; a stopped cluster waits", async () => {
+  test("runs one restore at a time, and waits while the cluster is stopped", async () => {
     w.restore("back");
     w.restore("later");
     await runs(2);
@@ -95,7 +92,7 @@ describe("prepared", () => {
     expect(w.told("back")).toBe("Preparing: Waits for shop to be started.");
   });
 
-  test("on the node that has the volume of the store, for no other can mount it", async () => {
+  test("chooses the instance on the only node that can mount the store's volume", async () => {
     const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim" };
     for (const pod of w.kube.all("Pod") as Pod[])
       w.kube.put({
@@ -109,7 +106,7 @@ describe("prepared", () => {
     expect(w.stored("back").status?.instance).toBe("shop-2");
   });
 
-  test("whose backup it is, where it is another cluster's", async () => {
+  test("names the origin of a backup from another cluster", async () => {
     const store = STORES.stores?.[0];
     w.kube.put({
       ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackup", spec: { cluster: "again" } },
@@ -123,7 +120,7 @@ describe("prepared", () => {
     expect(w.events("Started").join()).toContain(`${what} on shop-1;`);
   });
 
-  test("not where data from an earlier restore are kept", async () => {
+  test("skips instances that hold pre-restore data from an earlier restore", async () => {
     for (const name of ["shop-1", "shop-2"]) {
       const disk = { freeBytes: 1, totalBytes: 2, formerBytes: 5 };
       w.agents.members.set(name, { ...w.agents.members.get(name)!, disk });
@@ -134,8 +131,8 @@ describe("prepared", () => {
   });
 });
 
-describe("exchanged", () => {
-  test("its member leads first; then nobody may lead until it has the other data", async () => {
+describe("swapping in restored data", () => {
+  test("switches over to the restoring member, then allows no primary until it has swapped its data", async () => {
     await prepared();
     await w.run();
     expect([w.orders, w.isClosed()]).toEqual([["transfer shop-0"], false]);
@@ -164,7 +161,7 @@ describe("exchanged", () => {
     );
   });
 
-  test("no backup begins in the moment in which it closes", async () => {
+  test("starts no backup in the reconcile that closes the cluster", async () => {
     await prepared();
     w.openMembers("shop-1");
     const [restores, backups] = [
@@ -178,7 +175,7 @@ describe("exchanged", () => {
     expect(w.state("nightly")).toMatch(/^Pending: Waits for MySQLRestore back/);
   });
 
-  test("not before every agent can say that it is closed", async () => {
+  test("waits until every agent is recent enough to report that it is closed", async () => {
     await prepared();
     w.openMembers("shop-1");
     const { closed: _closed, ...old } = w.agents.members.get("shop-2")!;
@@ -190,7 +187,7 @@ describe("exchanged", () => {
     ]);
   });
 
-  test("no operation begins meanwhile", async () => {
+  test("starts no operation during the swap", async () => {
     await prepared();
     w.openMembers("shop-1");
     await runs(2);
@@ -199,7 +196,7 @@ describe("exchanged", () => {
     expect(w.toldOperation("restart")).toBe("Waits for MySQLRestore back to exchange the data.");
   });
 
-  test("a member that does not close in time: the cluster opens again, and it is tried later", async () => {
+  test("reopens the cluster and retries later when a member does not close in time", async () => {
     await prepared();
     w.openMembers("shop-1");
     await runs(2);
@@ -218,7 +215,7 @@ describe("exchanged", () => {
     expect(w.isClosed()).toBe(true);
   });
 
-  test("a refusal opens the cluster; silence does not, for the order may have arrived", async () => {
+  test("reopens the cluster after a rejected swap request, but not after an unanswered one", async () => {
     await prepared();
     w.openMembers("shop-1");
     await runs(2);
@@ -239,12 +236,12 @@ describe("exchanged", () => {
       true,
       expect.stringMatching(/Waits for shop-1 to answer/),
     ]);
-    w.changeRestore("back", {}, "2026-11-21T14:00:00Z"); // A person knows that its volume is lost.
+    w.changeRestore("back", {}, "2026-11-21T14:00:00Z"); // The user knows that the volume is lost.
     await runs(2);
     expect([w.stored("back"), w.isClosed()]).toEqual([undefined, false]);
   });
 
-  test("an answer that is lost: asked again, for the order may have arrived", async () => {
+  test("repeats the swap request when the response is lost", async () => {
     await prepared();
     w.openMembers("shop-1");
     await runs(2);
@@ -257,7 +254,7 @@ describe("exchanged", () => {
     expect(w.isClosed()).toBe(true);
   });
 
-  test("data that do not serve are taken back", async () => {
+  test("reverts when the member does not start serving the restored data", async () => {
     await prepared();
     w.openMembers("shop-1");
     await runs(2);
@@ -278,8 +275,8 @@ describe("exchanged", () => {
   });
 });
 
-describe("concluded", () => {
-  test("until then nothing takes the volume away that keeps the data from before", async () => {
+describe("concluding an in-place restore", () => {
+  test("blocks a rebuild of the member with the pre-restore data until the conclusion", async () => {
     await served();
     w.operate("rebuild", { type: "rebuild", rebuild: { instances: ["shop-1"] } });
     await w.run();
@@ -287,7 +284,7 @@ describe("concluded", () => {
     expect(w.toldOperation("rebuild")).toBe(`Waits for ${why}.`);
   });
 
-  test("accept deletes the data from before", async () => {
+  test("accept deletes the pre-restore data", async () => {
     await served();
     w.changeRestore("back", { conclude: "accept" });
     await w.run();
@@ -295,7 +292,7 @@ describe("concluded", () => {
     expect(w.orders.at(-1)).toBe("discard former of shop-1");
   });
 
-  test("revert exchanges them once more", async () => {
+  test("revert swaps the pre-restore data back in", async () => {
     await served();
     w.changeRestore("back", { conclude: "revert" });
     await runs(2);
@@ -311,7 +308,7 @@ describe("concluded", () => {
     expect(w.orders.at(-1)).toBe("discard former of shop-1");
   });
 
-  test("deleted before: nothing is deleted silently, and the event says where the data are", async () => {
+  test("deleting an unconcluded restore keeps the pre-restore data and reports its location", async () => {
     await served();
     w.changeRestore("back", {}, "2026-11-21T13:00:00Z");
     const before = w.orders.length;
@@ -324,13 +321,13 @@ describe("concluded", () => {
   });
 });
 
-test("accounts stay, and nothing is said of them", async () => {
+test("emits no warning about accounts when the agent preserves them", async () => {
   w.agents.restoreAnswer = { done: true, keepsAccounts: true };
   await served();
   expect(w.events("Refused")).toEqual([]);
 });
 
-test("deleted while it is prepared: its Job and its data go, and it lets go", async () => {
+test("deleting a restore during preparation removes its Job, its data and its finalizer", async () => {
   w.restore("back");
   await runs(2);
   w.changeRestore("back", {}, "2026-11-21T13:00:00Z");
