@@ -53,10 +53,10 @@ async function served(): Promise<void> {
 test("loads the databases alongside the current ones with a Job that has its own MySQL account", async () => {
   w.restore("back", { databases: ["shop", "orders"], to: { latest: true }, skipGtids: "a:1" });
   await runs(2);
-  expect(w.told("back")).toBe("Preparing: Waits for MySQLUser back-00000001 to be in MySQL.");
+  expect(w.told("back")).toBe("Preparing: Waits for MySQLUser back-00000001 to become ready.");
   expect(jobs()).toEqual([]);
   await letIn();
-  expect(w.told("back")).toBe("Preparing: Restores s3://shop-mysql/prod/5e0c/base/x.");
+  expect(w.told("back")).toBe("Preparing: Restoring s3://shop-mysql/prod/5e0c/base/x.");
   expectGolden(
     [...users().map(({ spec }) => spec), ...w.plainJobs()],
     join(__dirname, "testdata/databases.yaml"),
@@ -68,11 +68,11 @@ test("swaps the databases, removes the account and awaits the conclusion", async
   await loaded();
   expect(jobs()).toEqual(["take-back-00000001"]);
   expect(w.told("back")).toMatch(
-    /^Preparing: Waits for Job take-back-00000001 to take the restored databases into use/,
+    /^Preparing: Waits for Job take-back-00000001 to swap in the restored databases/,
   );
   await ends({ refused: ["view shop.odd: no such table"] });
   expect(w.told("back")).toMatch(
-    /^AwaitingConclusion: As of \S+: shop, orders. .*in porpoise_former_00000001_shop, porpoise_former_00000001_orders; .* MySQL refuses: view shop.odd: no such table.$/,
+    /^AwaitingConclusion: Restored databases shop, orders as of \S+\. .*in porpoise_former_00000001_shop, porpoise_former_00000001_orders; .* MySQL could not recreate: view shop.odd: no such table.$/,
   );
   expect([users(), jobs(), w.isClosed(), w.orders]).toEqual([[], [], false, []]);
   await runs(2);
@@ -80,8 +80,8 @@ test("swaps the databases, removes the account and awaits the conclusion", async
 });
 
 test.each([
-  ["accept", "Accepted: shop, orders from before is deleted."],
-  ["revert", "Reverted: shop, orders is as it was before the restore."],
+  ["accept", "Accepted: Accepted the restore of databases shop, orders and deleted the pre-restore data."],
+  ["revert", "Reverted: Reverted databases shop, orders to the pre-restore data."],
 ] as const)("concludes a database restore with %s and cleans up", async (conclude, told) => {
   await served();
   w.changeRestore("back", { conclude });
@@ -103,7 +103,7 @@ test("reports why a database restore failed and leaves nothing behind", async ()
   expect(jobs()).toEqual(["giveup-back-00000001"]);
   await ends({ refused: [] });
   expect(w.told("back")).toBe(
-    "Failed: sales was not restored: there is no database sales; there are: shop. Nothing has changed.",
+    "Failed: Failed to restore database sales: there is no database sales; there are: shop. The current data is unchanged.",
   );
   expect([users(), jobs()]).toEqual([[], []]);
 });
@@ -114,7 +114,9 @@ test("retries the swap when tables are busy", async () => {
     { error: "shop cannot be exchanged: connection 7 of web@10.0.0.1 has a transaction on shop.t" },
     1,
   );
-  expect(w.told("back")).toMatch(/^Preparing: Waits for another try: shop cannot be exchanged: connection 7/);
+  expect(w.told("back")).toMatch(
+    /^Preparing: Waits for a retry after this error: shop cannot be exchanged: connection 7/,
+  );
   w.nowMs += 61_000;
   await runs(2);
   expect(jobs()).toEqual(["take-back-00000001"]);
@@ -143,7 +145,9 @@ test("drops the loaded data if deleted before the swap, and reports where the pr
   await w.run();
   w.changeRestore("later", {}, gone);
   await w.run();
-  expect(w.events("Accepted").at(-1)).toContain("the data from before are in porpoise_former_00000002_shop.");
+  expect(w.events("Accepted").at(-1)).toContain(
+    "The pre-restore data remains in porpoise_former_00000002_shop.",
+  );
 });
 
 test("removes the restore's account when the cluster is deleted", async () => {
@@ -151,5 +155,5 @@ test("removes the restore's account when the cluster is deleted", async () => {
   expect(users()).toHaveLength(1);
   w.kube.objects.delete("MySQLCluster retail/shop");
   await w.run();
-  expect([w.told("back"), users()]).toEqual(["Failed: Cluster shop is deleted.", []]);
+  expect([w.told("back"), users()]).toEqual(["Failed: Cluster shop was deleted.", []]);
 });

@@ -36,12 +36,13 @@ interface Work {
 export const isOfDatabases = ({ spec }: MySQLRestore): boolean => spec.databases !== undefined;
 
 /** Returns "database shop" or "databases shop, orders". */
-const listOf = ({ spec }: MySQLRestore): string => (spec.databases ?? []).join(", ");
+const listOf = ({ spec: { databases = [] } }: MySQLRestore): string =>
+  `${databases.length === 1 ? "database" : "databases"} ${databases.join(", ")}`;
 
 /** Call this once the restore is validated and its backup is found. */
 export async function beginDatabases({ context, store }: Work, restore: MySQLRestore): Promise<void> {
   const written = await writeRecord(store, restore, begunDatabases(restore, context.now));
-  const message = `Restores ${listOf(restore)}${await originOf(context, restore)} beside the databases in use; the cluster serves on meanwhile.`;
+  const message = `Restoring ${listOf(restore)}${await originOf(context, restore)} alongside the current data. The cluster stays available.`;
   await recordEvent(store, written, "Started", message);
 }
 
@@ -132,7 +133,7 @@ async function taken(
   // The account goes first, because nothing returns to this step once the phase has changed.
   await removeLogin(context, restore);
   const written = await writeRecord(store, restore, awaitingDatabases(restore, about, context.now));
-  const message = `Exchanged: ${about.databases}${origin} as of ${restoredTo} in use. Those from before stay until spec.conclude is set.`;
+  const message = `Restored ${about.databases}${origin} as of ${restoredTo}. The pre-restore data is kept until spec.conclude is set.`;
   await recordEvent(store, written, "Succeeded", message);
   await removeStepJob(context, restore, "take");
   return written;
@@ -146,11 +147,11 @@ async function concludeDatabases({ context, store }: Work, restore: MySQLRestore
   if (way.is === "failed")
     return void (await writeRecord(store, restore, retrying(restore, way.why, context.now)));
   await removeLogin(context, restore);
-  const refused = way.refused.length === 0 ? "" : ` MySQL refuses: ${way.refused.join("; ")}.`;
+  const refused = way.refused.length === 0 ? "" : ` MySQL could not recreate: ${way.refused.join("; ")}.`;
   const message =
     conclude === "accept"
-      ? `${listOf(restore)} from before is deleted.`
-      : `${listOf(restore)} is as it was before the restore.${refused}`;
+      ? `Accepted the restore of ${listOf(restore)} and deleted the pre-restore data.`
+      : `Reverted ${listOf(restore)} to the pre-restore data.${refused}`;
   await close(store, restore, { phase: conclude === "accept" ? "Accepted" : "Reverted", message });
   await removeStepJob(context, restore, conclude);
 }
@@ -159,16 +160,20 @@ async function concludeDatabases({ context, store }: Work, restore: MySQLRestore
 async function giveUp({ context, store }: Work, restore: MySQLRestore, failure: string): Promise<void> {
   const way = await exchangeStep(context, restore, "giveUp");
   if (way.is !== "done" && !isOverdue(context, restore.status?.swap?.closedTime))
-    return keepWaiting(store, restore, way.is === "failed" ? `another try: ${way.why}` : way.waitsFor);
+    return keepWaiting(
+      store,
+      restore,
+      way.is === "failed" ? `a retry after this error: ${way.why}` : way.waitsFor,
+    );
   await removeLogin(context, restore);
   const left = way.is === "done" ? "" : ` ${leftovers(restore)}`;
-  const message = `${listOf(restore)} was not restored: ${sentence(failure)} Nothing has changed.${left}`;
+  const message = `Failed to restore ${listOf(restore)}: ${sentence(failure)} The current data is unchanged.${left}`;
   await close(store, restore, { phase: "Failed", message });
   if (way.is === "done") await removeStepJob(context, restore, "giveUp");
 }
 
 const leftovers = ({ metadata }: MySQLRestore): string =>
-  `Databases named porpoise_restored_${restoreId(metadata.uid ?? "")}_… may be left: drop them.`;
+  `Databases named porpoise_restored_${restoreId(metadata.uid ?? "")}_… may remain. Drop them manually.`;
 
 /** Limits the wait for an unavailable cluster. */
 const isOverdue = ({ now }: Context, since: string | undefined): boolean =>

@@ -23,10 +23,10 @@ const DEADLINE_SECONDS = 1_800;
 const PAUSE_MS = 60_000;
 
 const TITLES: Readonly<Record<Step, string>> = {
-  take: "take the restored databases into use",
-  revert: "take those from before into use",
-  accept: "delete those from before",
-  giveUp: "delete what was restored",
+  take: "swap in the restored databases",
+  revert: "swap the pre-restore databases back in",
+  accept: "drop the pre-restore databases",
+  giveUp: "drop the restored databases",
 };
 
 const EXCHANGE_STORE = { place: {} };
@@ -83,6 +83,6 @@ export async function seeStep(
     return { is: "failed", why: seen.why };
   }
   if (seen.is === "waiting") await ensureCompanions(kube, job, at);
-  const why = seen.is === "waiting" ? `, which waits for ${seen.why}` : "";
+  const why = seen.is === "waiting" ? `. The Job is waiting for ${seen.why}` : "";
   return { is: "under way", waitsFor: `Job ${at.name} to ${TITLES[step]}${why}` };
 }

@@ -46,7 +46,7 @@ export async function close(store: RestoreStore, restore: MySQLRestore, end: End
 export async function release(store: RestoreStore, restore: MySQLRestore): Promise<void> {
   const { phase } = restore.status ?? {};
   if (phase === "AwaitingConclusion" || phase === "Swapping") {
-    const message = `Deleted before it was concluded: ${keptBy(restore)}`;
+    const message = `The MySQLRestore was deleted before spec.conclude was set. ${keptBy(restore)}`;
     await recordEvent(store, restore, "Accepted", message);
   }
   await releaseRecord(store.kube, restore);
@@ -58,9 +58,9 @@ function keptBy(restore: MySQLRestore): string {
   const { instance = "" } = restore.status ?? {};
   const former = formerOf(restore);
   if (former.length > 0)
-    return `the data from before are in ${former.join(", ")}. When nobody needs them: DROP DATABASE for each`;
+    return `The pre-restore data remains in ${former.join(", ")}. When you no longer need it, remove it with DROP DATABASE.`;
   const remove = `kubectl exec ${instance}-0 -c mysql -- rm -r ${POD_PATHS.former}`;
-  return `${instance} keeps the data from before in ${POD_PATHS.former}. When nobody needs them: ${remove}`;
+  return `The pre-restore data remains on ${instance} in ${POD_PATHS.former}. When you no longer need it, run: ${remove}`;
 }
 
 /** Returns the databases that hold the pre-restore data after a restore of individual databases. */

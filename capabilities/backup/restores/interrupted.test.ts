@@ -74,7 +74,7 @@ const newCluster: Scenario = async (w, arm) => {
   await w.runUntil(
     () => w.cluster().status?.phase === "Ready",
     () => {
-      if (!hasJobEnded) expect(w.sets(), "no instance starts before its data are restored").toEqual([]);
+      if (!hasJobEnded) expect(w.sets(), "no instance starts before its data is restored").toEqual([]);
       hasJobEnded ||= w.jobs().length > 0;
       w.kubernetes();
       if (w.sets().length > 0) w.serve(VOTERS);

@@ -36,7 +36,7 @@ export const RIGHTS: readonly Right[] = [
     apiVersion: API_VERSION,
     kinds: [MYSQLRESTORE_KIND],
     verbs: ["get", "list", "watch", "patch"],
-    why: "carries each out once; releases deleted ones when it has tidied up after them",
+    why: "runs restores, and removes the finalizer of a deleted restore after cleaning up",
   },
   {
     apiVersion: API_VERSION,
@@ -49,7 +49,7 @@ export const RIGHTS: readonly Right[] = [
     apiVersion: API_VERSION,
     kinds: [MYSQLUSER_KIND],
     verbs: ["get", "create", "delete"],
-    why: "creates one of its own while single databases are restored, and removes it",
+    why: "creates and removes the temporary account that restores individual databases",
   },
 ];
 

@@ -42,11 +42,11 @@ export async function ensureLogin(context: Context, restore: MySQLRestore): Prom
     const grants = loginGrants(cluster.status?.version ?? cluster.spec.version);
     const spec = { cluster: clusterName, name, require: "ssl", grants };
     await kube.create({ apiVersion, kind, metadata, spec } as KubeObject);
-    return `MySQLUser ${ref.name} to be in MySQL`;
+    return `MySQLUser ${ref.name} to become ready`;
   }
   const ready = user.status?.conditions?.find(({ type }) => type === "Ready");
   if (user.metadata.deletionTimestamp === undefined && ready?.reason === GOOD) return undefined;
-  return `MySQLUser ${ref.name} to be in MySQL${ready ? `: ${ready.message.replace(/\.$/, "")}` : ""}`;
+  return `MySQLUser ${ref.name} to become ready${ready ? `: ${ready.message.replace(/\.$/, "")}` : ""}`;
 }
 
 /** Deleting the MySQLUser also drops the account in MySQL. */

@@ -22,12 +22,12 @@ export async function originOf(
   }: Pick<Context, "kube" | "name" | "clusterId" | "formerClusterIds">,
   { metadata: { namespace }, spec: { backup, path = "", followed } }: MySQLRestore,
 ): Promise<string> {
-  if (followed === true) return " of the cluster that it follows";
+  if (followed === true) return " from the source cluster";
   if (backup === undefined) {
     const [id = ""] = path.split("/");
-    return !ID.test(id) || [clusterId, ...formerClusterIds].includes(id) ? "" : ` of cluster ${id}`;
+    return !ID.test(id) || [clusterId, ...formerClusterIds].includes(id) ? "" : ` from cluster ${id}`;
   }
   const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace, name: backup };
   const { cluster = name } = (await kube.get<MySQLBackup & KubeObject>(ref))?.spec ?? {};
-  return cluster === name ? "" : ` of cluster ${cluster}`;
+  return cluster === name ? "" : ` from cluster ${cluster}`;
 }

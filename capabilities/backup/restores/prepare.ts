@@ -66,10 +66,19 @@ export async function findData(
   const { kube, cluster } = context;
   if (restore.spec.followed !== true)
     return findSource(kube, restore.spec, { cluster, asking: restore.metadata.namespace });
-  const cloning = await findCloning(context);
-  return "config" in cloning
-    ? { place: { place: {} }, path: `the data of ${cloning.name}`, cloning }
-    : cloning;
+  return resolveSourceClusterClone(context);
+}
+
+/** With `spec.followed`, the restored data is a clone of the cluster that this one replicates from. */
+async function resolveSourceClusterClone(context: Context): Promise<Data | Exclude<Sought, Source>> {
+  const { cluster } = context;
+  const writer = placeIn(depositionOf(cluster)?.by);
+  if (!writer && cluster.spec.replicaOf === undefined)
+    return { failure: `Cannot use spec.followed because ${context.name} is not a replica cluster.` };
+  const site = await (writer ? findNear(context, writer) : findFollowed(context));
+  if ("waitsFor" in site) return site;
+  const cloning = cloningOf(cluster, site);
+  return "config" in cloning ? { place: { place: {} }, path: `the data of ${site.name}`, cloning } : cloning;
 }
 
 /**
@@ -92,7 +101,7 @@ export async function prepare(
   if (!job) {
     const refusal = await refusalOf(() => begin(context, restore, { source, at }));
     if (refusal !== undefined) return { is: "waiting", waitsFor: refusal };
-    return { is: "running", message: `Restores ${location}.`, replays: false };
+    return { is: "running", message: `Restoring ${location}.`, replays: false };
   }
   return seenWay(context, job, { input, location });
 }

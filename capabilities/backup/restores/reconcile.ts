@@ -54,7 +54,8 @@ interface Work {
 async function carryOn(work: Work, restore: MySQLRestore): Promise<void> {
   const { context, store } = work;
   const { cluster } = context;
-  if (isStopped(cluster)) return keepWaiting(store, restore, `${cluster.metadata.name} to be started`);
+  if (isStopped(cluster))
+    return keepWaiting(store, restore, `cluster ${cluster.metadata.name} to be started`);
   if (isOfDatabases(restore) && isBegun(restore)) return carryOnDatabases(work, restore);
   switch (restore.status?.phase) {
     case "Preparing":
@@ -91,7 +92,7 @@ async function begin({ context, store, known }: Work, restore: MySQLRestore): Pr
     store,
     written,
     "Started",
-    `Prepares the data${origin} on ${chosen.name}; the cluster serves on meanwhile.`,
+    `Preparing the restored data${origin} on ${chosen.name}. The cluster stays available until the data swap.`,
   );
 }
 
@@ -102,11 +103,11 @@ async function goOnPreparing({ context, store }: Work, restore: MySQLRestore): P
   if (way.is === "failed") {
     await discard(context, restore, "prepared");
     await endPreparation(context, restore);
-    const message = `The data were not prepared: ${sentence(way.why)} Nothing has changed.`;
+    const message = `Failed to prepare the restored data: ${sentence(way.why)} The current data is unchanged.`;
     return close(store, restore, { phase: "Failed", message });
   }
   if (way.is === "running") return noteWay(store, restore, way);
-  const message = "The data are prepared.";
+  const message = "The restored data is ready to be swapped in.";
   const status = told(restore, { reason: "Running", message }, now);
   await writeRecord(store, restore, prepared({ ...status, phase: "Preparing" }, way.restoredTo));
   await endPreparation(context, restore);
@@ -119,8 +120,9 @@ async function conclude(work: Work, restore: MySQLRestore): Promise<void> {
     return takeStep(work, restore, beforeSwap(situationOf(context, restore)));
   if (restore.spec.conclude !== "accept") return;
   const problem = await discard(context, restore, "former");
-  if (problem !== undefined) return keepWaiting(store, restore, `${instance} to delete the data: ${problem}`);
-  const message = `The data from before are deleted on ${instance}.`;
+  if (problem !== undefined)
+    return keepWaiting(store, restore, `${instance} to delete the pre-restore data: ${problem}`);
+  const message = `Accepted the restore and deleted the pre-restore data on ${instance}.`;
   return close(store, restore, { phase: "Accepted", message });
 }
 
@@ -154,7 +156,7 @@ async function takeStep(work: Work, restore: MySQLRestore, step: SwapStep): Prom
 }
 
 async function order({ context, store }: Work, restore: MySQLRestore): Promise<void> {
-  const { clusterId = "" } = restore.status?.swap ?? {};
+  const { instance = "", swap: { clusterId = "" } = {} } = restore.status ?? {};
   const follows = restore.spec.followed === true && takes(restore) === "prepared";
   const answer = await tell(context, restore, {
     step: "swap",
@@ -163,10 +165,12 @@ async function order({ context, store }: Work, restore: MySQLRestore): Promise<v
     ...(follows && { follows }),
   });
   // The request may or may not have arrived, so it is repeated until the agent responds.
-  if ("silent" in answer) return keepWaiting(store, restore, answer.silent);
+  if ("silent" in answer)
+    return keepWaiting(store, restore, `${instance} to swap its data: ${answer.silent}`);
   if (!("refused" in answer)) return tellOfAccounts(store, restore, answer);
   // A member that has already swapped its data has a new cluster ID, so the cluster cannot simply reopen.
-  if (restore.status?.swap?.failure !== undefined) return keepWaiting(store, restore, answer.refused);
+  if (restore.status?.swap?.failure !== undefined)
+    return keepWaiting(store, restore, `${instance} to swap its data back: ${answer.refused}`);
   await writeRecord(store, restore, reopened(restore, answer.refused, context.now));
 }
 
@@ -178,8 +182,8 @@ async function tellOfAccounts(
   if (keepsAccounts(answer) || takes(restore) === "former") return;
   const { instance = "" } = restore.status ?? {};
   const message =
-    `${instance} runs the agent of an earlier release: accounts and passwords are those of the backup now. ` +
-    "Look who can log in that no MySQLUser declares: SELECT user, host FROM mysql.user.";
+    `${instance} runs an agent from an earlier release, so accounts and passwords were also restored from the backup. ` +
+    "Check for accounts that no MySQLUser manages: SELECT user, host FROM mysql.user.";
   await recordEvent(store, restore, "Refused", message);
 }
 
@@ -188,12 +192,13 @@ async function finish({ context, store }: Work, restore: MySQLRestore): Promise<
   if (takes(restore) === "prepared") {
     const origin = await originOf(context, restore);
     const written = await writeRecord(store, restore, awaiting(restore, origin, context.now));
-    const message = `Exchanged: the data${origin} as of ${restoredTo} are served. ${instance} keeps those from before until spec.conclude is set.`;
+    const message = `The cluster is serving the restored data${origin} as of ${restoredTo}. ${instance} keeps the pre-restore data until spec.conclude is set.`;
     return recordEvent(store, written, "Succeeded", message);
   }
   const problem = await discard(context, restore, "former");
-  if (problem !== undefined) return keepWaiting(store, restore, `${instance} to delete the data: ${problem}`);
-  const back = "The data from before are back";
+  if (problem !== undefined)
+    return keepWaiting(store, restore, `${instance} to delete the restored data: ${problem}`);
+  const back = "The cluster is serving the pre-restore data again";
   if (swap?.failure === undefined) return close(store, restore, { phase: "Reverted", message: `${back}.` });
   return close(store, restore, { phase: "Failed", message: `${sentence(swap.failure)} ${back}.` });
 }
@@ -204,7 +209,7 @@ async function transfer({ context, store }: Work, restore: MySQLRestore, from: s
   const leader = context.observed.instances?.find(({ name }) => name === from);
   const address = leader && addressOf(context, leader);
   const { credentials } = context.observed;
-  const waitsFor = `${from} to hand over to ${to}`;
+  const waitsFor = `the switchover from ${from} to ${to}`;
   if (!credentials || !address) return keepWaiting(store, restore, waitsFor);
   const reason = `MySQLRestore ${restore.metadata.name}`;
   const answer = await context.agents
@@ -232,10 +237,10 @@ async function tell(context: Context, restore: MySQLRestore, wanted: RestoreRequ
   const found = context.observed.instances?.find(({ name }) => name === instance);
   const address = found && addressOf(context, found);
   const { credentials } = context.observed;
-  if (!credentials || !address) return { silent: `${instance} to have a pod` };
+  if (!credentials || !address) return { silent: "its pod is not running" };
   return context.agents
     .restore(address, credentials, wanted)
-    .catch((error: unknown) => ({ silent: `${instance} to answer (${errorText(error)})` }));
+    .catch((error: unknown) => ({ silent: `its agent did not respond (${errorText(error)})` }));
 }
 
 /**
@@ -263,7 +268,7 @@ async function tidyUp({ context, store, known }: Work, restore: MySQLRestore): P
  */
 function busyWith(context: Context, isUrgent = false): string | undefined {
   const { operation } = context.observed;
-  if (operation) return `MySQLOperation ${operation.name} to end`;
+  if (operation) return `MySQLOperation ${operation.name} to finish`;
   return (isUrgent ? undefined : scaling(context)) ?? pendingEffect(context);
 }
 

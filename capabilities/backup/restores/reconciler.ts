@@ -59,7 +59,7 @@ async function hold({ open }: Restores, held: HeldCluster, ports: HoldPorts): Pr
   const { key, cluster, waitsFor } = held;
   const { kube } = ports;
   const [namespace = "", name = ""] = key.split("/");
-  const message = `Cluster ${name} is deleted.`;
+  const message = `Cluster ${name} was deleted.`;
   const isGone = (restore: MySQLRestore): boolean => waitsFor === undefined || (!cluster && isBegun(restore));
   for (const restore of await readOpen(store)) {
     if (isOfDatabases(restore) && (isHeld(restore) || isGone(restore)))
@@ -73,7 +73,9 @@ async function hold({ open }: Restores, held: HeldCluster, ports: HoldPorts): Pr
 }
 
 const stillClosed = ({ status }: MySQLRestore): string =>
-  status?.phase === "Swapping" ? "; until then nobody takes writes, for its data are being exchanged" : "";
+  status?.phase === "Swapping"
+    ? ". The cluster accepts no writes until then, because a data swap is in progress"
+    : "";
 
 /** Sweeps all restores and returns the keys of the clusters that need a reconcile. */
 export function sweepRestores(

@@ -13,15 +13,13 @@ import { attemptError, lastErrorIn } from "../jobs/lastError";
 /** The limit in the CRD schema. */
 const MESSAGE_MAX = 4_000;
 
-export const sentence = (text: string): string => (text.endsWith(".") ? text : `${text}.`);
-
 export type FailedWhy = "Refused" | "ClusterMissing" | "Error";
 
 const NO_ERROR: Observed = {
   type: "Failed",
   status: "False",
   reason: GOOD,
-  message: "Nothing has gone wrong.",
+  message: "No errors.",
 };
 
 const withCondition = (status: MySQLRestoreStatus, condition: Observed, now: Date): MySQLRestoreStatus => ({
@@ -57,7 +55,7 @@ export function waiting(restore: MySQLRestore, waitsFor: string, now: Date): MyS
 
 /** A step has failed and will be retried. Its error stays visible until the step succeeds. */
 export const retrying = (restore: MySQLRestore, why: string, now: Date): MySQLRestoreStatus =>
-  withCondition(waiting(restore, `another try: ${why}`, now), attemptError(sentence(why)), now);
+  withCondition(waiting(restore, `a retry after this error: ${why}`, now), attemptError(sentence(why)), now);
 
 /** This status is written before the Job is created. */
 export function begun(
@@ -65,7 +63,7 @@ export function begun(
   { instance, origin }: { readonly instance: string; readonly origin: string },
   now: Date,
 ): MySQLRestoreStatus {
-  const message = `Prepares the data${origin} beside those in use on ${instance}.`;
+  const message = `Preparing the restored data${origin} alongside the current data on ${instance}.`;
   const status = told(restore, { reason: "Running", message }, now);
   return { ...status, phase: "Preparing", instance, startTime: rfc3339(now) };
 }
@@ -83,7 +81,7 @@ export function closed(
   now: Date,
 ): MySQLRestoreStatus {
   const why = failure === undefined ? "" : ` ${failure}`;
-  const message = `The data are exchanged; the cluster is closed meanwhile.${why}`;
+  const message = `Swapping the data. The cluster is unavailable until the swap completes.${why}`;
   const status = told(restore, { reason: "Running", message }, now);
   const swap = { clusterId, closedTime: rfc3339(now), ...(failure !== undefined && { failure }) };
   return {
@@ -105,12 +103,12 @@ export const ordered = ({ status = {} }: MySQLRestore, now: Date): MySQLRestoreS
 /** The cluster resumes with its current data. The time of the attempt is kept to delay the next one. */
 export function reopened(restore: MySQLRestore, why: string, now: Date): MySQLRestoreStatus {
   const isBack = restore.spec.conclude === "revert";
-  const message = `Not exchanged: ${why}. The cluster goes on as it was; it is tried again in a minute.`;
+  const message = `Cancelled the data swap: ${why}. The cluster continues with its current data. Retrying in one minute.`;
   const status = told(restore, { reason: isBack ? "AwaitingConclusion" : "Running", message }, now);
   const { closedTime } = status.swap ?? {};
   const swap = closedTime === undefined ? {} : { closedTime };
   return {
-    ...withCondition(status, attemptError(`Not exchanged: ${sentence(why)}`), now),
+    ...withCondition(status, attemptError(`Cancelled the data swap: ${sentence(why)}`), now),
     phase: isBack ? "AwaitingConclusion" : "Preparing",
     swap,
   };
@@ -120,23 +118,33 @@ export function reopened(restore: MySQLRestore, why: string, now: Date): MySQLRe
 export function awaiting(restore: MySQLRestore, origin: string, now: Date): MySQLRestoreStatus {
   const { restoredTo = "", instance = "" } = restore.status ?? {};
   const back =
-    restore.spec.followed === true ? "" : "; revert brings them back, and what was written since is lost";
+    restore.spec.followed === true
+      ? ""
+      : '; "revert" switches back to it and discards all writes since the restore';
   const message =
-    `The cluster serves the data${origin} as of ${restoredTo}. Look at them, then set spec.conclude: accept deletes the data from ` +
-    `before, which ${instance} keeps${back}.`;
+    `The cluster is serving the restored data${origin} as of ${restoredTo}. Check the data, then set spec.conclude: ` +
+    `"accept" deletes the pre-restore data on ${instance}${back}.`;
   const status = told(restore, { reason: "AwaitingConclusion", message }, now);
   return { ...withCondition(status, NO_ERROR, now), phase: "AwaitingConclusion" };
 }
 
 /** This status is written before any object is created for the restore. */
 export function begunDatabases(restore: MySQLRestore, now: Date): MySQLRestoreStatus {
-  const status = told(restore, { reason: "Running", message: "Loads them beside those in use." }, now);
+  const status = told(
+    restore,
+    { reason: "Running", message: "Loading the restored databases alongside the current ones." },
+    now,
+  );
   return { ...status, phase: "Preparing", startTime: rfc3339(now) };
 }
 
 /** The databases cannot be restored. The restore fails once the partly loaded data is dropped. */
 export function givenUp(restore: MySQLRestore, failure: string, now: Date): MySQLRestoreStatus {
-  const status = told(restore, { reason: "Running", message: `Not restored: ${sentence(failure)}` }, now);
+  const status = told(
+    restore,
+    { reason: "Running", message: `Cleaning up after the restore failed: ${sentence(failure)}` },
+    now,
+  );
   return {
     ...withCondition(status, attemptError(sentence(failure)), now),
     phase: "Preparing",
@@ -158,10 +166,10 @@ export function awaitingDatabases(
   { databases, former, refused, origin }: Taken,
   now: Date,
 ): MySQLRestoreStatus {
-  const broken = refused.length === 0 ? "" : ` MySQL refuses: ${refused.join("; ")}.`;
+  const broken = refused.length === 0 ? "" : ` MySQL could not recreate: ${refused.join("; ")}.`;
   const message =
-    `As of ${restore.status?.restoredTo ?? ""}: ${databases}${origin}. Look at the data, then set spec.conclude: accept deletes those from ` +
-    `before, which are in ${former}; revert brings them back, and what was written to ${databases} since is lost.${broken}`;
+    `Restored ${databases}${origin} as of ${restore.status?.restoredTo ?? ""}. Check the data, then set spec.conclude: "accept" deletes the ` +
+    `pre-restore data in ${former}; "revert" switches back to it and discards all writes to ${databases} since the restore.${broken}`;
   const status = told(restore, { reason: "AwaitingConclusion", message }, now);
   return { ...withCondition(status, NO_ERROR, now), phase: "AwaitingConclusion" };
 }

@@ -44,9 +44,11 @@ describe("preparing an in-place restore", () => {
   test("runs a Job on a replica's volume while the cluster stays available", async () => {
     w.restore("back");
     await w.run();
-    expect(w.told("back")).toBe("Preparing: Prepares the data beside those in use on shop-1.");
+    expect(w.told("back")).toBe(
+      "Preparing: Preparing the restored data alongside the current data on shop-1.",
+    );
     await w.run();
-    expect(w.told("back")).toBe("Preparing: Restores s3://shop-mysql/prod/5e0c/base/x.");
+    expect(w.told("back")).toBe("Preparing: Restoring s3://shop-mysql/prod/5e0c/base/x.");
     expectGolden(w.plainJobs(), join(__dirname, "testdata/prepare.yaml"));
     expect(w.isClosed()).toBe(false);
     w.startJobs();
@@ -68,7 +70,7 @@ describe("preparing an in-place restore", () => {
     w.end(w.jobOf("back"), { error: "x needs 3 GiB, and the volume has 1 GiB free" }, 1);
     await w.run();
     expect(w.told("back")).toBe(
-      "Failed: The data were not prepared: x needs 3 GiB, and the volume has 1 GiB free. Nothing has changed.",
+      "Failed: Failed to prepare the restored data: x needs 3 GiB, and the volume has 1 GiB free. The current data is unchanged.",
     );
     expect([w.jobs(), w.orders]).toEqual([[], ["discard prepared of shop-1"]]);
   });
@@ -89,7 +91,7 @@ describe("preparing an in-place restore", () => {
     expect(w.told("later")).toBe("Pending: Waits for MySQLRestore back to be concluded.");
     w.change({ backup: STORES, stopped: true });
     await w.run();
-    expect(w.told("back")).toBe("Preparing: Waits for shop to be started.");
+    expect(w.told("back")).toBe("Preparing: Waits for cluster shop to be started.");
   });
 
   test("chooses the instance on the only node that can mount the store's volume", async () => {
@@ -115,9 +117,9 @@ describe("preparing an in-place restore", () => {
     });
     w.restore("back", { store: undefined, path: undefined, backup: "before" });
     await w.run();
-    const what = "Prepares the data of cluster again";
-    expect(w.told("back")).toBe(`Preparing: ${what} beside those in use on shop-1.`);
-    expect(w.events("Started").join()).toContain(`${what} on shop-1;`);
+    const what = "Preparing the restored data from cluster again";
+    expect(w.told("back")).toBe(`Preparing: ${what} alongside the current data on shop-1.`);
+    expect(w.events("Started").join()).toContain(`${what} on shop-1.`);
   });
 
   test("skips instances that hold pre-restore data from an earlier restore", async () => {
@@ -139,7 +141,7 @@ describe("swapping in restored data", () => {
     w.openMembers("shop-1");
     await runs(2);
     expect([w.told("back"), w.isClosed()]).toEqual([
-      "Swapping: Waits for shop-0, shop-1, shop-2 to close.",
+      "Swapping: Waits for shop-0, shop-1, shop-2 to stop serving for the data swap.",
       true,
     ]);
     w.closeMembers();
@@ -147,7 +149,9 @@ describe("swapping in restored data", () => {
     await w.run();
     expect(w.orders.at(-1)).toBe("swap prepared of shop-1");
     expect(w.condition("Available").message).toBe("Closed while MySQLRestore back exchanges the data.");
-    expect(w.events("Refused").join()).toMatch(/^shop-1 runs the agent of an earlier release: accounts and/);
+    expect(w.events("Refused").join()).toMatch(
+      /^shop-1 runs an agent from an earlier release, so accounts and/,
+    );
     w.exchanged("shop-1");
     await w.run();
     expect(w.cluster().metadata.annotations?.["porpoise.dev/cluster-id"]).toBe(
@@ -157,7 +161,7 @@ describe("swapping in restored data", () => {
     await w.run();
     expect(w.isClosed()).toBe(false);
     expect(w.told("back")).toMatch(
-      /^AwaitingConclusion: The cluster serves the data as of 2026-11-21T12:00:00Z/,
+      /^AwaitingConclusion: The cluster is serving the restored data as of 2026-11-21T12:00:00Z/,
     );
   });
 
@@ -183,7 +187,7 @@ describe("swapping in restored data", () => {
     await runs(2);
     expect([w.isClosed(), w.told("back")]).toEqual([
       false,
-      "Preparing: Waits for shop-2 to run the agent of this release.",
+      "Preparing: Waits for shop-2 to be upgraded to the current agent version.",
     ]);
   });
 
@@ -203,12 +207,12 @@ describe("swapping in restored data", () => {
     w.nowMs += 40_000;
     await w.run();
     expect(w.told("back")).toMatch(
-      /^Preparing: Not exchanged: .* did not close within 30 s\. The cluster goes on/,
+      /^Preparing: Cancelled the data swap: .* did not stop serving within 30 seconds\. The cluster continues/,
     );
     await w.run();
     expect([w.isClosed(), w.told("back")]).toEqual([
       false,
-      "Preparing: Waits for a minute to pass before it is tried again.",
+      "Preparing: Waits for one minute before retrying the data swap.",
     ]);
     w.nowMs += 60_000;
     await runs(2);
@@ -222,7 +226,7 @@ describe("swapping in restored data", () => {
     w.closeMembers();
     w.agents.restoreAnswer = { refused: "shop-1 did not lead last: it may lack commits" };
     await w.run();
-    expect(w.told("back")).toMatch(/^Preparing: Not exchanged: shop-1 did not lead last/);
+    expect(w.told("back")).toMatch(/^Preparing: Cancelled the data swap: shop-1 did not lead last/);
     w.openMembers("shop-1");
     w.nowMs += 60_000;
     await runs(2);
@@ -234,7 +238,7 @@ describe("swapping in restored data", () => {
     await w.run();
     expect([w.isClosed(), w.told("back")]).toEqual([
       true,
-      expect.stringMatching(/Waits for shop-1 to answer/),
+      expect.stringMatching(/Waits for shop-1 to respond/),
     ]);
     w.changeRestore("back", {}, "2026-11-21T14:00:00Z"); // The user knows that the volume is lost.
     await runs(2);
@@ -248,7 +252,9 @@ describe("swapping in restored data", () => {
     w.closeMembers();
     w.agents.restoreAnswer = undefined;
     await w.run();
-    expect(w.told("back")).toBe("Swapping: Waits for shop-1 to answer (read ECONNRESET).");
+    expect(w.told("back")).toBe(
+      "Swapping: Waits for shop-1 to swap its data: its agent did not respond (read ECONNRESET).",
+    );
     await w.run();
     expect(w.orders.slice(-2)).toEqual(["swap prepared of shop-1", "swap prepared of shop-1"]);
     expect(w.isClosed()).toBe(true);
@@ -263,7 +269,7 @@ describe("swapping in restored data", () => {
     await w.run();
     w.exchanged("shop-1", { opens: false });
     await w.run();
-    expect(w.told("back")).toMatch(/Waits for shop-1 to open/);
+    expect(w.told("back")).toMatch(/Waits for shop-1 to start serving/);
     expect(w.condition("Stalled").status).toBe("False");
     w.nowMs += 600_000;
     await runs(2);
@@ -271,7 +277,9 @@ describe("swapping in restored data", () => {
     w.exchanged("shop-1");
     w.agents.restoreAnswer = { done: true };
     await runs(2);
-    expect(w.told("back")).toMatch(/^Failed: shop-1 did not open .* The data from before are back\.$/);
+    expect(w.told("back")).toMatch(
+      /^Failed: shop-1 did not start serving .* The cluster is serving the pre-restore data again\.$/,
+    );
   });
 });
 
@@ -288,7 +296,7 @@ describe("concluding an in-place restore", () => {
     await served();
     w.changeRestore("back", { conclude: "accept" });
     await w.run();
-    expect(w.told("back")).toBe("Accepted: The data from before are deleted on shop-1.");
+    expect(w.told("back")).toBe("Accepted: Accepted the restore and deleted the pre-restore data on shop-1.");
     expect(w.orders.at(-1)).toBe("discard former of shop-1");
   });
 
@@ -304,7 +312,7 @@ describe("concluding an in-place restore", () => {
     w.exchanged("shop-1");
     w.agents.restoreAnswer = { done: true };
     await runs(2);
-    expect(w.told("back")).toBe("Reverted: The data from before are back.");
+    expect(w.told("back")).toBe("Reverted: The cluster is serving the pre-restore data again.");
     expect(w.orders.at(-1)).toBe("discard former of shop-1");
   });
 
@@ -316,7 +324,7 @@ describe("concluding an in-place restore", () => {
     expect(w.orders.length).toBe(before);
     expect(w.stored("back")).toBeUndefined();
     expect(w.events("Accepted").join()).toContain(
-      "shop-1 keeps the data from before in /data/restore/former",
+      "The pre-restore data remains on shop-1 in /data/restore/former",
     );
   });
 });
