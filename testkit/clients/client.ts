@@ -1,11 +1,11 @@
 /**
- * The clients' process: writers with one connection each, which commit one row after the other and log the
- * answers. It runs where an application would (host.ts): `echo SETTINGS | tsx testkit/clients/client.ts`.
+ * The load generator process. Each writer has one connection, commits one row at a time and logs the outcome.
+ * The process runs where an application would (see host.ts): `echo SETTINGS | tsx testkit/clients/client.ts`.
  *
- * A row is never tried twice: it is acknowledged, unknown, or refused for certain. The first line of standard
- * input is ClientSettings as JSON, since they contain a password; each further line is an Assignment. At the
- * end of each assignment the process prints ClientTotals as a line of JSON. It ends after `maxMs`, or with
- * its standard input.
+ * A row is never retried: it is acknowledged, definitely rejected, or of unknown outcome. The settings
+ * contain a password, so they arrive on standard input, as one line of JSON (WriterProcessSettings). Each
+ * later line is a WriterAssignment. After each assignment, the process prints WriterTotals as one line of
+ * JSON. It exits after `maxMs`, or when its standard input closes.
  */
 import { appendFileSync } from "node:fs";
 import { connect as connectTcp, type Socket } from "node:net";
@@ -16,18 +16,18 @@ import { TABLE } from "./member";
 import { connectionLine, logLine, type ConnectionEvent, type Entry } from "./outage";
 import { sleep } from "../waits";
 
-/** How many writers write which run from now on; 0 writers: nobody writes. */
+/** Replaces the current workload. Zero writers pauses the load. */
 export interface Assignment {
   /** Distinguishes the rows of this run from those of any other. */
   readonly run: string;
   readonly writers: number;
-  /** The log of answers, JSON lines. */
+  /** The path of the write log, in JSON Lines format. */
   readonly log: string;
-  /** Between two attempts, on average; default 5. */
+  /** The average delay before reconnecting. Defaults to 5. */
   readonly retryMs?: number;
 }
 
-/** What the clients are sent first; its own assignment begins at once. */
+/** The first input line. It includes the first assignment, which starts immediately. */
 export interface ClientSettings extends Assignment {
   /** Tried in turn: a Service's address, or those of the pods. */
   readonly hosts: readonly string[];
@@ -35,17 +35,17 @@ export interface ClientSettings extends Assignment {
   readonly user: string;
   readonly password: string;
   readonly database: string;
-  /** PEM; the server's certificate must be signed by it. */
+  /** The CA that must have signed the server's certificate, in PEM format. */
   readonly ca: string;
-  /** For TLS, in their order and with colons; default: as OpenSSL is configured on this machine. */
+  /** Colon-separated TLS curves in order of preference. Defaults to the host's OpenSSL configuration. */
   readonly curves?: string;
-  /** Between two commits of a writer: think time, so that the machine is loaded and not overloaded. */
+  /** The think time between a writer's commits, which avoids overloading the machine. */
   readonly pauseMs: number;
   readonly connectTimeoutMs: number;
   readonly statementTimeoutMs: number;
-  /** For the TCP connection, on average over the attempts; default: as long as the whole login may take. */
+  /** The average timeout of the TCP connect. Defaults to `connectTimeoutMs`, which covers the whole login. */
   readonly reachTimeoutMs?: number;
-  /** Logs connections, too: they show when the way to a new primary was open. */
+  /** Also logs connection events, which show when a new primary became reachable. */
   readonly logsConnections?: boolean;
   readonly maxMs: number;
 }
@@ -54,14 +54,14 @@ export interface ClientSettings extends Assignment {
 export interface ClientTotals {
   readonly acknowledged: number;
   readonly unknown: number;
-  /** Error code → how often; connecting and writing together. */
+  /** The number of connection and write errors, by error code. */
   readonly errors: Readonly<Record<string, number>>;
 }
 
 export { TABLE };
 const CREATE = `CREATE TABLE IF NOT EXISTS ${TABLE}
   (run VARCHAR(40), writer INT, seq INT, at TIMESTAMP(3) DEFAULT CURRENT_TIMESTAMP(3), PRIMARY KEY (run, writer, seq))`;
-/** Between two attempts: soon, without spinning. */
+/** Short enough to reconnect promptly, and long enough to avoid a busy loop. */
 const RETRY_MS = 5;
 
 type Progress = "more" | "done";
@@ -74,7 +74,7 @@ class Timeout extends Error {
   readonly code = "DEADLINE";
 }
 
-/** The answer of a callback. @throws Timeout; the work itself continues. */
+/** Returns the result of a callback-style call, or throws TimeoutError. The call is not cancelled. */
 function within<T>(
   ms: number,
   ask: (answer: (error: QueryError | null, value?: T) => void) => void,
@@ -89,10 +89,7 @@ function within<T>(
   });
 }
 
-/**
- * After these errors the row is certainly not there: the server was read-only or offline, or lacked the
- * table.
- */
+/** These errors guarantee that the row was not written. */
 const REFUSALS = new Set([
   "ER_OPTION_PREVENTS_STATEMENT",
   "ER_SERVER_OFFLINE_MODE",
@@ -106,7 +103,7 @@ class Writers {
   private readonly errors: Record<string, number> = {};
   private acknowledged = 0;
   private unknown = 0;
-  /** One for all connections, as in a pool: mysql2 reads the CA anew for each such object. */
+  /** Shared by all connections, as in a pool, because mysql2 parses the CA again for every new object. */
   private readonly ssl: { readonly ca: string };
 
   constructor(
@@ -120,7 +117,7 @@ class Writers {
     this.ended = true;
   }
 
-  /** Until it is stopped. */
+  /** Writes until stop() is called. */
   async run(): Promise<ClientTotals> {
     if (this.assignment.writers > 0) await this.createTable();
     await Promise.all(Array.from({ length: this.assignment.writers }, (_, writer) => this.write(writer)));
@@ -143,9 +140,7 @@ class Writers {
     });
   }
 
-  /**
-   * Commits one row. After an error that leaves its fate open, it is logged as unknown. @throws the error.
-   */
+  /** Commits one row. If an error leaves the outcome unknown, that is logged before the error is rethrown. */
   private async commit(connection: Connection, row: { writer: number; seq: number }): Promise<void> {
     const insert = `INSERT INTO ${TABLE} (run, writer, seq) VALUES (?, ?, ?)`;
     try {
@@ -163,14 +158,16 @@ class Writers {
     }
   }
 
-  /** With `reachTimeoutMs` each writer's is different, from half of the setting up to all of it. */
+  /**
+   * If `reachTimeoutMs` is set, the writers' timeouts are spread from 50% to 100% of the configured value.
+   */
   private statementTimeoutMs(writer: number): number {
     const { statementTimeoutMs, reachTimeoutMs } = this.settings;
     const share = reachTimeoutMs === undefined ? 0 : writer / (2 * this.assignment.writers);
     return statementTimeoutMs * (1 - share);
   }
 
-  // Synchronous: what was acknowledged is in the file even if this process is killed.
+  // The write is synchronous, so acknowledged commits are in the log even if this process is killed.
   private note(entry: Entry): void {
     appendFileSync(this.assignment.log, logLine(entry));
   }
@@ -179,7 +176,7 @@ class Writers {
     if (this.settings.logsConnections === true) appendFileSync(this.assignment.log, connectionLine(event));
   }
 
-  /** Repeats `work` until it is done; after an error on a new connection to the next host. */
+  /** Repeats `work` until it is done, reconnecting to the next host after every error. */
   private async onConnections(first: number, work: Work): Promise<void> {
     const { hosts } = this.settings;
     let state: Progress = "more";
@@ -231,7 +228,7 @@ function codeOf(cause: unknown): string {
   return typeof code === "string" ? code : String(cause);
 }
 
-/** Runs one assignment after the other: the next begins when every writer of the last one has stopped. */
+/** Runs assignments in sequence. Each starts when all writers of the previous one have stopped. */
 class AssignmentQueue {
   private current: Writers | undefined;
   private running: Promise<void> = Promise.resolve();

@@ -1,6 +1,6 @@
 /**
- * Clients that count one row up, each where it is led. If two servers took writes, or one opened without all
- * of the other's commits, a number would be given twice.
+ * Detects split brain and lost commits with clients that increment one row. If two servers accepted writes,
+ * or a new primary lacked commits, the same value would be returned twice.
  */
 import type { Connection, ResultSetHeader } from "mysql2/promise";
 import { sleep } from "../waits";
@@ -13,7 +13,7 @@ export const READ_COUNTER = "SELECT n FROM app.counter";
 
 const COUNT = { sql: "UPDATE app.counter SET n = LAST_INSERT_ID(n + 1)", timeout: 20_000 };
 const PAUSE_MS = 200;
-/** Its client stays, and is the first to write where nobody may. */
+/** A client stays connected after this error, so that it writes as soon as the server wrongly allows it. */
 const READ_ONLY = 1290;
 
 export interface CounterClient<Place> {

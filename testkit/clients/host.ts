@@ -8,19 +8,19 @@ import { inNamespace } from "../../sandbox/kube";
 import { askAgent, readCopy, type Access, type CopyRequest, type DataCopy } from "./member";
 
 export interface ClientHost {
-  /** Epoch ms by the clock that the clients log with. */
+  /** Returns epoch milliseconds on the clock that the clients use in their log. */
   readonly now: () => number;
-  /** The clients' process (client.ts); it waits for its settings. */
+  /** Starts the load generator (client.ts), which then waits for its settings. */
   readonly startClient: () => ChildProcess;
-  /** As in member.ts. */
+  /** See member.ts. */
   readonly askAgent: (ip: string, timeoutMs: number) => Promise<MemberStatus | undefined>;
-  /** As in member.ts. */
+  /** See member.ts. */
   readonly readCopy: (access: Access, asked: CopyRequest) => Promise<DataCopy>;
 }
 
 /**
- * In the control plane's network. A node's pods together have the CPU weight of one process
- * (sandbox/cgroups.ts).
+ * Clients run in the control plane's network namespace. All pods of a node together have the CPU weight of
+ * one process (see sandbox/cgroups.ts).
  */
 const sandbox: ClientHost = {
   now: Date.now,

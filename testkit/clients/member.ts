@@ -1,25 +1,23 @@
-/** Asks a member itself, by its pod's address: its agent for its status, its mysqld for its data. */
+/** Reads a member's agent status and MySQL data directly, at its pod's address. */
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
 import { HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 
-/** How an application reaches the mysqlds of a cluster, over TLS. */
+/** What an application needs to connect to a cluster over TLS. */
 export interface Access {
   readonly user: string;
   readonly password: string;
-  /** Where the clients' table is. */
+  /** The database that contains the writers' table. */
   readonly database: string;
-  /** PEM. */
+  /** The CA certificate in PEM format. */
   readonly ca: string;
 }
 
-/** The clients' table. */
 export const TABLE = "porpoise_writes";
 
 /**
- * A connection to the mysqld at `host`, which may be a Service. A lost connection is noticed at the next
- * statement.
- * @throws when there is none within `connectTimeout` ms
+ * Connects to the mysqld or Service at `host`, and throws after `connectTimeout` ms. If the connection is
+ * lost later, the next statement fails.
  */
 export async function connectTo(access: Access, host: string, connectTimeout: number): Promise<Connection> {
   const { ca, ...account } = access;
@@ -29,7 +27,7 @@ export async function connectTo(access: Access, host: string, connectTimeout: nu
   return connection;
 }
 
-/** The status that an agent reports; undefined when it does not answer in time. */
+/** Returns undefined if the request fails or times out. */
 export async function askAgent(ip: string, timeoutMs: number): Promise<MemberStatus | undefined> {
   try {
     const signal = AbortSignal.timeout(timeoutMs);
@@ -40,13 +38,12 @@ export async function askAgent(ip: string, timeoutMs: number): Promise<MemberSta
   }
 }
 
-/** An instance's copy of the data. */
 export interface DataCopy {
   readonly instance: string;
   readonly executed: string;
-  /** Table → CHECKSUM TABLE, of every table of the applications. */
+  /** The CHECKSUM TABLE result of every non-system table. */
   readonly checksums: Readonly<Record<string, string>>;
-  /** The rows of the runs judged, as `rowKey` writes them. */
+  /** The rows of the requested runs, in the format of `formatWriterRowKey`. */
   readonly rows: ReadonlySet<string>;
 }
 
@@ -56,19 +53,19 @@ export interface CopyRequest {
   readonly instance: string;
   readonly ip: string;
   readonly runs: readonly string[];
-  /** Default true; they read every table. */
+  /** Whether to compute checksums, which reads every table. Defaults to true. */
   readonly checksums?: boolean;
 }
 
-/** @throws when the instance does not answer. */
+/** Throws if the instance does not respond. */
 export async function readCopy(access: Access, asked: CopyRequest): Promise<DataCopy> {
   const { instance, ip, runs, checksums: wanted = true } = asked;
-  // The database may not be there yet.
+  // The database may not exist yet.
   const connection = await connectTo({ ...access, database: "" }, ip, 5000);
   const rowsOf = async (sql: string, values: unknown[] = []): Promise<RowDataPacket[]> =>
     (await connection.query<RowDataPacket[]>({ sql, values, timeout: 60_000 }))[0];
   try {
-    // The GTID set first: the tables then contain at least that.
+    // Read the GTID set first, so that the tables contain at least those transactions.
     const [gtid] = await rowsOf("SELECT @@GLOBAL.gtid_executed AS executed");
     const checksums = wanted ? await readChecksums(rowsOf) : {};
     const rows = runs.length === 0 ? [] : await rowsOf(selectRows(access.database), [runs]);
@@ -98,6 +95,6 @@ async function readChecksums(rowsOf: RowsOf): Promise<Record<string, string>> {
   return checksums;
 }
 
-// The table of the clients is in the database of `<c>-app`.
+// The writers' table is in the database named by the Secret `<cluster>-app`.
 const selectRows = (database: string): string =>
   `SELECT run, writer, seq FROM \`${database}\`.${TABLE} WHERE run IN (?)`;

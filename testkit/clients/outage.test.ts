@@ -69,7 +69,7 @@ const cases: { name: string; log: Entry[]; from: number; to: number; silence?: [
   { name: "nothing at all", log: [], from: 100, to: 2000 },
 ];
 
-test.each(cases)("silence: $name", ({ log, from, to, silence }) => {
+test.each(cases)("the longest write gap $name", ({ log, from, to, silence }) => {
   const found = longestSilence(log, { from, to });
   const [lastOkAt, firstOkAt] = silence ?? [];
   expect(found).toEqual(
@@ -79,12 +79,12 @@ test.each(cases)("silence: $name", ({ log, from, to, silence }) => {
   );
 });
 
-test("per writer: each has its own silence, and who never came back has none", () => {
+test("measures each writer's gap separately and omits writers that never recovered", () => {
   const log = [ok(98, 0), ok(99, 1), ok(90, 2), ok(700, 1), ok(800, 0)];
   expect(silencePerWriter(log, { from: 100, to: 2000 })).toEqual([702, 601]);
 });
 
-test("where every writer wrote before the fault, the silence of all is no longer than the worst of one", () => {
+test("the overall gap never exceeds the longest per-writer gap if all writers wrote before the fault", () => {
   const entry = fc.record({
     writer: fc.nat(3),
     seq: fc.nat(),
@@ -102,16 +102,17 @@ test("where every writer wrote before the fault, the silence of all is no longer
   );
 });
 
-describe("the log", () => {
+describe("parseWriteLog", () => {
   const log = [ok(1, 2), unknown(3)];
-  test("is read as it was written", () => expect(parseLog(log.map(logLine).join(""))).toEqual(log));
-  test("may end in a torn line", () => expect(parseLog(log.map(logLine).join("") + '{"w":1')).toEqual(log));
-  test("may be empty", () => expect(parseLog("")).toEqual([]));
+  test("round-trips formatted entries", () => expect(parseLog(log.map(logLine).join(""))).toEqual(log));
+  test("ignores an incomplete last line", () =>
+    expect(parseLog(log.map(logLine).join("") + '{"w":1')).toEqual(log));
+  test("accepts an empty log", () => expect(parseLog("")).toEqual([]));
 });
 
 describe("percentiles", () => {
-  test("of none there are none", () => expect(percentiles([])).toBeUndefined());
-  test("are measured values, by nearest rank", () => {
+  test("are undefined for an empty sample", () => expect(percentiles([])).toBeUndefined());
+  test("use the nearest-rank method", () => {
     const hundred = Array.from({ length: 100 }, (_, i) => 100 - i);
     expect(percentiles(hundred)).toEqual({ n: 100, p50: 50, p95: 95, p99: 99, max: 100 });
     expect(percentiles([7])).toEqual({ n: 1, p50: 7, p95: 7, p99: 7, max: 7 });
@@ -119,7 +120,7 @@ describe("percentiles", () => {
   });
 });
 
-test("connections are in the same log, and no answers", () => {
+test("connection events share the write log but are not parsed as commits", () => {
   const contact = { writer: 3, at: 17, what: "reached" } as const;
   const log = connectionLine(contact) + logLine(ok(20)) + connectionLine({ ...contact, what: "greeted" });
   expect(parseLog(log)).toEqual([ok(20)]);

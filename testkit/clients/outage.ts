@@ -1,27 +1,27 @@
 /**
- * What a fault cost the clients, by the log of their commits alone. An outage is the longest silence: from
- * the last OK before it to the first OK after it.
+ * Measures write downtime from the clients' log alone. The outage is the longest gap between two acknowledged
+ * commits.
  */
 
-/** A commit of a writer, answered or not; `at` in epoch milliseconds. */
+/** One commit attempt. `at` is in epoch milliseconds. */
 export interface Entry {
   readonly writer: number;
   readonly seq: number;
   readonly at: number;
-  /** `unknown`: the connection was lost or the time was up, so the row may or may not be there. */
+  /** `unknown` means that the connection was lost or timed out, so the row may or may not exist. */
   readonly outcome: "ok" | "unknown";
 }
 
-/** A connection of a writer: TCP is connected, the login succeeded, or it failed. */
+/** A writer completed the TCP connect ("reached"), logged in ("greeted") or got an error ("failed"). */
 export interface ConnectionEvent {
   readonly writer: number;
   readonly at: number;
   readonly what: "reached" | "greeted" | "failed";
-  /** Of a failure: its code, and how long the attempt or statement took. */
+  /** For a failure, the error code and the elapsed time. */
   readonly why?: string;
 }
 
-/** Epoch milliseconds: from the fault to the moment when the cluster was whole again. */
+/** The period from a fault until the cluster was healthy again, in epoch milliseconds. */
 export interface Window {
   readonly from: number;
   readonly to: number;
@@ -34,9 +34,10 @@ export interface Silence {
 }
 
 /**
- * The longest time without an OK in the window. It starts no earlier than the last OK before the window: a
- * fault that is announced (SIGTERM) is followed by commits of the old primary, and the gap comes after them.
- * Undefined when nothing was acknowledged before or after: that is a failure, and no outage to measure.
+ * Finds the longest gap between acknowledged commits, from the last commit before the window onwards. After a
+ * graceful fault such as SIGTERM, the old primary keeps committing for a while, so the gap starts later.
+ * Returns undefined if nothing was acknowledged before the fault or after it, which is a failure rather than
+ * a measurable outage.
  */
 export function longestSilence(entries: readonly Entry[], window: Window): Silence | undefined {
   const times = entries
@@ -53,7 +54,7 @@ export function longestSilence(entries: readonly Entry[], window: Window): Silen
   return before < 0 ? undefined : longest;
 }
 
-/** The longest silence of each writer, in milliseconds; a writer that never came back is absent. */
+/** Returns each writer's longest gap in milliseconds. Writers that never recovered are omitted. */
 export function silencePerWriter(entries: readonly Entry[], window: Window): number[] {
   return [...byWriter(entries).values()]
     .map((own) => longestSilence(own, window)?.ms)
@@ -80,8 +81,8 @@ interface Line {
 }
 
 /**
- * Reads the writers' log, one JSON object a line; an incomplete last line is left out, since the writer may
- * still run.
+ * Parses the commits in a write log. An incomplete last line is ignored, because the writers may still be
+ * running.
  */
 export function parseLog(text: string): Entry[] {
   return parseLines(text).flatMap(({ w, s, t, r }) =>
@@ -89,7 +90,7 @@ export function parseLog(text: string): Entry[] {
   );
 }
 
-/** The connections in the same log. */
+/** Parses the connection events in a write log. */
 export function parseConnections(text: string): ConnectionEvent[] {
   return parseLines(text).flatMap(({ w, t, c, e }) =>
     c === undefined ? [] : [{ writer: w, at: t, what: c, why: e }],
@@ -98,16 +99,14 @@ export function parseConnections(text: string): ConnectionEvent[] {
 
 function parseLines(text: string): Line[] {
   const lines = text.split("\n");
-  lines.pop(); // Empty when the last line is whole.
+  lines.pop(); // This is empty if the last line is complete.
   return lines.map((line) => JSON.parse(line) as Line);
 }
 
-/** One line of the log. */
 export function logLine({ writer, seq, at, outcome }: Entry): string {
   return `${JSON.stringify({ w: writer, s: seq, t: at, r: outcome })}\n`;
 }
 
-/** One line of the log for a connection. */
 export function connectionLine({ writer, at, what, why }: ConnectionEvent): string {
   return `${JSON.stringify({ w: writer, t: at, c: what, e: why })}\n`;
 }

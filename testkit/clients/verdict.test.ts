@@ -19,8 +19,8 @@ const entry = (seq: number, outcome: Entry["outcome"] = "ok"): Entry => ({
 });
 const written = (...entries: Entry[]) => [{ run: "r", entries }];
 
-describe("judge", () => {
-  test("all rows on all instances, all equal: good", () => {
+describe("evaluateDataConsistency", () => {
+  test("passes when identical instances contain all acknowledged rows", () => {
     const verdict = judge([copy("shop-0"), copy("shop-1")], written(entry(1), entry(2)));
     expect(verdict).toEqual({
       instances: 2,
@@ -69,7 +69,7 @@ describe("judge", () => {
     },
     { name: "there is no instance", copies: [], entries: [entry(1)], text: /missing, 0 instances differ/ },
   ];
-  test.each(bad)("$name: bad", ({ copies, entries, text }) => {
+  test.each(bad)("fails when $name", ({ copies, entries, text }) => {
     const verdict = judge(copies, written(...entries));
     expect(isGood(verdict)).toBe(false);
     if (copies.length > 0) expect(verdictText(verdict)).toMatch(text);
@@ -80,7 +80,7 @@ describe("judge", () => {
     expect([verdict.unknown, isGood(verdict)]).toEqual([1, true]);
   });
 
-  test("a set written in another order is the same set", () => {
+  test("treats differently formatted GTID sets as equal", () => {
     const B = A.replaceAll("a", "b");
     const copies = [
       copy("shop-0", { executed: `${A}:1-9,${B}:1` }),

@@ -1,6 +1,6 @@
 /**
- * Whether the data are right (I1, I10): every acknowledged row is on every instance, and all instances are
- * equal. Read from each instance itself, over TLS at its pod's address.
+ * Checks that every acknowledged row is on every instance and that all instances are identical (I1, I10).
+ * Each instance is read directly, over TLS at its pod's address.
  */
 import { containsGtid, parseGtidSet } from "../../api/mysql/gtid";
 import { names } from "../../api/kinds/names";
@@ -11,7 +11,7 @@ import type { Entry } from "./outage";
 import { clientHost } from "./host";
 import { waitFor } from "../waits";
 
-/** Rows that clients wrote, by the run they belong to. */
+/** The rows that the clients wrote in one run. */
 export interface Written {
   readonly run: string;
   readonly entries: readonly Entry[];
@@ -21,7 +21,7 @@ export interface Verdict {
   readonly instances: number;
   readonly tables: number;
   readonly acknowledged: number;
-  /** No client learned what became of these: they are on all instances or on none. */
+  /** The number of commits of unknown outcome. Each must be on all instances or on none. */
   readonly unknown: number;
   /** Acknowledged rows that at least one instance lacks. */
   readonly lost: readonly string[];
@@ -29,7 +29,7 @@ export interface Verdict {
   readonly divergent: readonly string[];
 }
 
-/** Compares the copies with what was acknowledged. Pure. */
+/** Compares the instances with each other and with the acknowledged commits. */
 export function judge(copies: readonly DataCopy[], written: readonly Written[]): Verdict {
   const entries = written.flatMap(({ run, entries: own }) => own.map((entry) => ({ ...entry, run })));
   const acknowledged = entries.filter(({ outcome }) => outcome === "ok");
@@ -65,11 +65,11 @@ function sameSet(a: string, b: string): boolean {
   return containsGtid(left, right) && containsGtid(right, left);
 }
 
-/** Nothing lost, nothing different, and something was there to judge. */
+/** Also requires at least one instance and one acknowledged row, so that an empty check cannot pass. */
 export const isGood = ({ lost, divergent, acknowledged, instances }: Verdict): boolean =>
   lost.length === 0 && divergent.length === 0 && acknowledged > 0 && instances > 0;
 
-/** The verdict in a sentence; what is wrong comes with its first examples. */
+/** Summarises the report in one sentence, with the first examples of any problems. */
 export function verdictText(verdict: Verdict): string {
   const { lost, divergent, acknowledged, instances, tables } = verdict;
   if (acknowledged === 0) return "no write was acknowledged: there is nothing to judge";
@@ -81,8 +81,8 @@ export function verdictText(verdict: Verdict): string {
 }
 
 /**
- * Judges a cluster after the last write. Replicas have `deadlineMs` to catch up; a verdict that is still bad
- * then is returned, not thrown.
+ * Checks a cluster after the last write, giving replicas `deadlineMs` to catch up. If the data is still
+ * inconsistent then, the report is returned rather than thrown.
  */
 export async function verdict(
   ref: ClusterRef,
@@ -104,6 +104,6 @@ export async function verdict(
   }).catch((cause: unknown) => {
     if (!last) throw cause;
   });
-  if (!last) throw new Error("no verdict"); // waitFor returned or threw.
+  if (!last) throw new Error("no verdict"); // Unreachable.
   return last;
 }

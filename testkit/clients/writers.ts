@@ -1,4 +1,4 @@
-/** Starts the clients' process, reads its log while it runs, and stops it. */
+/** Starts and stops the load generator process, and reads its log while it runs. */
 import type { ChildProcess } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -13,31 +13,31 @@ import { limit, waitFor } from "../waits";
 import { OUT } from "../command/result";
 
 export interface WritersOptions {
-  /** Default 8. */
+  /** Defaults to 8. */
   readonly writers?: number;
-  /** Addresses to try in turn; default: that of the primary's Service. */
+  /** The addresses to try in turn. Defaults to the primary Service. */
   readonly hosts?: readonly string[];
-  /** PEM; default: the cluster's own authority. */
+  /** The CA certificate in PEM format. Defaults to the cluster's CA. */
   readonly ca?: string;
-  /** Between two commits of a writer; default 10 ms. */
+  /** The delay between a writer's commits. Defaults to 10 ms. */
   readonly pauseMs?: number;
-  /** The clients end by themselves after this; default 30 minutes. */
+  /** The writers stop automatically after this time. Defaults to 30 minutes. */
   readonly maxMs?: number;
 }
 
 /**
- * In memory: the sandbox's nodes share this machine's disk, where a writer can wait a second for a mysqld
- * that shuts down. That would count as an outage of the cluster.
+ * Logs go to tmpfs because the sandbox nodes share the host's disk. A mysqld that is shutting down can delay
+ * a log write by a second, which would be measured as an outage.
  */
 const LOGS = existsSync("/dev/shm") ? "/dev/shm/porpoise-writers" : join(OUT, "writers");
 
-/** The log of a run; its directory exists. */
+/** Creates the log directory and returns the path of the run's log. */
 export function logOf(run: string): string {
   mkdirSync(LOGS, { recursive: true });
   return join(LOGS, `${run}.jsonl`);
 }
 
-/** The settings of an impatient application. */
+/** Models an application with short timeouts. */
 const CLIENT = { pauseMs: 10, connectTimeoutMs: 500, statementTimeoutMs: 1000 } as const;
 
 /** Writers that run until they are stopped. */
@@ -54,14 +54,11 @@ export class Writers {
   ) {
     child.stdout?.on("data", (chunk: Buffer) => (this.output += chunk.toString()));
     child.stderr?.on("data", (chunk: Buffer) => (this.errorText += chunk.toString()));
-    child.stdin?.on("error", () => undefined); // Its exit reports it.
+    child.stdin?.on("error", () => undefined); // The exit status reports the failure.
     this.ended = new Promise((done) => child.once("exit", (code) => done(code)));
   }
 
-  /**
-   * Starts them and waits until each has had a commit acknowledged. @throws Overdue when that takes over 30
-   * s.
-   */
+  /** Starts the writers and waits until each has written. Throws WaitTimeoutError after 30 s. */
   static async start(ref: ClusterRef, options: WritersOptions = {}): Promise<Writers> {
     const { writers = 8, maxMs = 30 * 60_000, pauseMs = CLIENT.pauseMs } = options;
     const hosts = options.hosts ?? [await serviceIp(ref.namespace, names.primaryService(ref.name))];
@@ -96,7 +93,7 @@ export class Writers {
     return existsSync(this.log) ? parseLog(readFileSync(this.log, "utf8")) : [];
   }
 
-  /** Everything that was answered until now. */
+  /** Returns all commits logged so far. */
   async latest(): Promise<Entry[]> {
     return this.entries();
   }
@@ -118,12 +115,11 @@ export class Writers {
     });
   }
 
-  /** @throws when the clients' process died. */
   private assertRunning(): void {
     if (this.child.exitCode !== null) throw new Error(`the clients ended: ${this.errorText.slice(0, 500)}`);
   }
 
-  /** Stops them; SIGKILL when they do not end within 15 s. */
+  /** Stops the writers, and kills the process if it has not exited within 15 s. */
   async stop(): Promise<ClientTotals> {
     this.child.stdin?.end();
     await limit(15_000, this.ended).catch(() => {
@@ -136,7 +132,7 @@ export class Writers {
       : { acknowledged: 0, unknown: 0, errors: {} };
   }
 
-  /** Removes the log; nobody needs it after a good verdict. */
+  /** Deletes the log, which is not needed once the consistency check has passed. */
   forget(): void {
     rmSync(this.log, { force: true });
   }

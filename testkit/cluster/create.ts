@@ -8,16 +8,16 @@ import { applyManifests, kubectl } from "../../sandbox/kube";
 import { readCluster, readPods, type ClusterRef } from "./read";
 import { waitFor } from "../waits";
 
-/** The cluster of the quickstart. */
+/** The manifest that the quickstart applies. */
 export const EXAMPLE = join("examples", "cluster.yaml");
 const EXAMPLE_NAME = "shop";
 
-/** `TOPOLOGY=group` before a command: the clusters of its stories are groups, unless they say otherwise. */
+/** With `TOPOLOGY=group`, test clusters use Group Replication unless their spec sets a topology. */
 const topology = process.env["TOPOLOGY"] || undefined;
 
 /**
- * Applies the example in a namespace, as `kubectl apply -f` does. A cluster that exists already gets the
- * agents of this checkout, since they are what is tested, and `more` of the spec.
+ * Applies the example cluster and merges `extraSpec` into it. An existing cluster is updated to the agents of
+ * this checkout, because they are the code under test.
  */
 export async function applyExample(namespace: string, more: object = {}): Promise<void> {
   await ensureNamespace(namespace);
@@ -31,7 +31,6 @@ export async function applyExample(namespace: string, more: object = {}): Promis
 /** The example's text, for tests that change it. */
 export const exampleText = (): string => readFileSync(join(CHECKOUT, EXAMPLE), "utf8");
 
-/** Applies a cluster with this spec. */
 export async function applyCluster({ namespace, name }: ClusterRef, spec: object): Promise<void> {
   await ensureNamespace(namespace);
   await applyManifests([
@@ -59,7 +58,7 @@ export async function deleteCluster(ref: ClusterRef, deadlineMs = 120_000): Prom
   });
 }
 
-/** Deletes a namespace with everything in it, volumes too. */
+/** Deletes a namespace with all its contents, including volumes, and waits until it is gone. */
 export async function deleteNamespace(name: string, deadlineMs = 120_000): Promise<void> {
   await kubectl(["delete", "namespace", name, "--ignore-not-found", "--wait=false"]);
   await waitFor(`namespace ${name} gone`, { deadlineMs, everyMs: 500 }, async () => {

@@ -1,4 +1,4 @@
-/** Starts the sandbox and installs this checkout's Porpoise in it; skips what is done already. */
+/** Starts the sandbox and installs Porpoise from this checkout, skipping steps that are up to date. */
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { isUp, up } from "../../sandbox/up";
 import { filesBelow } from "../../images/files";
 import { buildModule } from "../../images/porpoise";
 
-/** What goes into our image and manifests. */
+/** The inputs of the image and the manifests. */
 const SOURCES = [
   "agent",
   "agentClient",
@@ -32,12 +32,12 @@ const SOURCES = [
   "webhooks",
 ];
 
-/** Records what is installed; in the sandbox's state, so that it goes with the sandbox. */
+/** The marker holds the hash of the installed sources. It is deleted together with the sandbox's state. */
 const marker = (): string => join(paths().state, "installed");
 
 export type Step = <T>(name: string, work: () => Promise<T>) => Promise<T>;
 
-/** Sandbox up, Porpoise built and deployed. `step` shows what has to be done. */
+/** Starts the sandbox, then builds and deploys Porpoise. `step` reports each step that has to run. */
 export async function install(step: Step): Promise<void> {
   if (!(await isUp())) await step("sandbox: Kubernetes on three nodes", up);
   const wanted = fingerprint();
@@ -48,8 +48,8 @@ export async function install(step: Step): Promise<void> {
 }
 
 /**
- * Installs what a checkout builds, by its own command; `settings` are those of docs/install.md. The next
- * `install` checks everything again.
+ * Deploys a checkout with its own `npm run deploy`. See docs/install.md for `settings`. The next call of
+ * `ensureInstalledInSandbox` will reinstall.
  */
 export async function deploy(
   checkout = CHECKOUT,
@@ -60,7 +60,6 @@ export async function deploy(
   await run("npm", ["run", "--silent", "deploy"], { cwd: checkout, env, timeoutMs: 300_000 });
 }
 
-/** Whether all deployments of Porpoise are up. */
 export async function available(): Promise<boolean> {
   const path = '{range .items[*]}{.status.availableReplicas}/{.spec.replicas}{"\\n"}{end}';
   const lines = await kubectl(["-n", "pepr-system", "get", "deployments", "-o", `jsonpath=${path}`]);
@@ -68,7 +67,7 @@ export async function available(): Promise<boolean> {
   return counts.every((count) => /^(\d+)\/\1$/.test(count));
 }
 
-/** A hash of all sources: the same sources give the same image. */
+/** The hash identifies the image, because the same sources always produce the same image. */
 export function fingerprint(): string {
   const hash = createHash("sha256");
   for (const file of SOURCES.flatMap((source) => filesBelow(join(CHECKOUT, source)))) {

@@ -8,7 +8,7 @@ const pod = { name: "shop-0-0", instance: "shop-0", uid: "u", ready: false, dele
 const says = (phase: string): View["members"] => new Map([["shop-0", { phase } as MemberStatus]]);
 const said = (view: Partial<View>): string[] => [...statusLines({ ...empty, ...view }).values()];
 
-test("from nothing to an agent that speaks", () => {
+test("describes each startup stage until the agent reports its own phase", () => {
   expect(said({})).toEqual(["applied"]);
   expect(said({ pods: [pod] })).toEqual(["applied", "waits for a node"]);
   expect(said({ pods: [{ ...pod, node: "node1" }] })).toEqual(["applied", "starts on node1"]);
@@ -17,13 +17,13 @@ test("from nothing to an agent that speaks", () => {
   expect(said({ pods, members: says("initialising") })).toEqual(["applied", "initialising"]);
 });
 
-test("what is in the cluster's way, in its own words", () => {
+test("includes the message of the Stalled condition", () => {
   const stalled = { type: "Stalled", status: "True", message: "pod shop-0-0: 0/1 nodes are available" };
   const status = { phase: "Creating", conditions: [stalled] };
   expect(said({ cluster: { status } as never })).toEqual([`Creating: ${stalled.message}`]);
 });
 
-test("each change is told once; another figure in the same words is none", () => {
+test("prints each change once and ignores changes that affect only numbers", () => {
   const lines: string[] = [];
   let now = 0;
   const tell = progressPrinter(

@@ -1,9 +1,9 @@
-/** Prints how a cluster becomes Ready, one line a change. */
+/** Prints a cluster's progress towards Ready, one line per change. */
 import type { View } from "./view";
 
 type Status = NonNullable<NonNullable<View["cluster"]>["status"]>;
 
-/** The phase of the cluster with what blocks it, and of each instance what its agent reports. Pure. */
+/** Describes the cluster's phase, anything that blocks it, and the phase of each instance. */
 export function statusLines({ cluster, pods, members }: View): Map<string, string> {
   const lines = new Map([["cluster", clusterLine(cluster?.status)]]);
   for (const pod of pods) lines.set(pod.instance, members.get(pod.instance)?.phase ?? podLine(pod));
@@ -22,8 +22,8 @@ function podLine({ node, ip }: View["pods"][number]): string {
 }
 
 /**
- * Prints each change with the seconds since the start. Another number in a line, such as the lag, is no
- * change.
+ * Prints each change with the elapsed seconds. Changes that affect only numbers, such as the lag, are
+ * ignored.
  */
 export function progressPrinter(
   print: (line: string) => void,

@@ -1,4 +1,4 @@
-/** Reads a cluster from outside, as an operator could: the API server and the agents' plain HTTP. */
+/** Reads a sandbox cluster as an administrator could: from the API server and the agents' plain HTTP port. */
 import { KubeConfig } from "@kubernetes/client-node";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
@@ -11,7 +11,6 @@ import { clientHost } from "../clients/host";
 import { limit, waitFor } from "../waits";
 import { unhealthy, type Endpoint, type EventView, type PodView, type View } from "./view";
 
-/** Which cluster. */
 export interface ClusterRef {
   readonly namespace: string;
   readonly name: string;
@@ -21,7 +20,7 @@ export const refText = ({ namespace, name }: ClusterRef): string => `${namespace
 
 let connected: HttpKube | undefined;
 
-/** The API server, as its administrator. */
+/** Returns an administrator's client for the sandbox's API server. */
 export function kube(): HttpKube {
   if (!connected) {
     const config = new KubeConfig();
@@ -31,7 +30,7 @@ export function kube(): HttpKube {
   return connected;
 }
 
-/** Undefined when there is none. */
+/** Returns undefined if the cluster does not exist. */
 export function readCluster({ namespace, name }: ClusterRef): Promise<MySQLCluster | undefined> {
   return kube().get<MySQLCluster & KubeObject>({
     apiVersion: API_VERSION,
@@ -49,7 +48,7 @@ interface Pod extends KubeObject {
   };
 }
 
-/** The pods of the instances, by name. */
+/** Returns the instance pods, sorted by name. */
 export async function readPods({ namespace, name }: ClusterRef): Promise<PodView[]> {
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
   const pods = await kube().list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
@@ -68,7 +67,7 @@ function podView({ metadata, spec, status }: Pod): PodView {
   };
 }
 
-/** The status that an agent reports; undefined when it does not answer in time. */
+/** Returns undefined if the agent does not respond in time. */
 export const readMember = (ip: string, timeoutMs = 2000): Promise<MemberStatus | undefined> =>
   clientHost().askAgent(ip, timeoutMs);
 
@@ -76,7 +75,6 @@ interface Slice extends KubeObject {
   readonly endpoints?: readonly { readonly addresses?: readonly string[] }[] | null;
 }
 
-/** Where the Service of the primary or of the replicas leads. */
 export async function readEndpoint(ref: ClusterRef, service: "primary" | "replicas"): Promise<Endpoint> {
   const name = service === "primary" ? names.primarySlice(ref.name) : names.replicasSlice(ref.name);
   const slice = await kube().get<Slice>({
@@ -92,7 +90,7 @@ export async function readEndpoint(ref: ClusterRef, service: "primary" | "replic
   };
 }
 
-/** Members by instance, asked at the same time. */
+/** Queries all agents concurrently and returns their statuses by instance name. */
 export async function readMembers(
   pods: readonly PodView[],
   timeoutMs?: number,
@@ -108,7 +106,6 @@ export async function readMembers(
   );
 }
 
-/** The cluster as a whole at this moment. */
 export async function readView(ref: ClusterRef): Promise<View> {
   const [cluster, pods, primary, replicas] = await Promise.all([
     readCluster(ref),
@@ -121,13 +118,13 @@ export async function readView(ref: ClusterRef): Promise<View> {
 
 export interface HealthWait {
   readonly deadlineMs: number;
-  /** Default 3. */
+  /** Defaults to 3. */
   readonly instances?: number;
-  /** Called with each view, for progress. */
+  /** Receives each snapshot, for progress reporting. */
   readonly onView?: (view: View) => void;
 }
 
-/** Waits until every instance serves, the Services lead right and the status says so. @throws Overdue. */
+/** Waits until `findClusterHealthProblem` finds nothing. @throws WaitTimeoutError */
 export function awaitHealthy(
   ref: ClusterRef,
   { deadlineMs, instances = 3, onView }: HealthWait,
@@ -143,7 +140,7 @@ interface Secret extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;
 }
 
-/** A Secret's values as text. @throws when there is none. */
+/** Returns a Secret's decoded values. Throws if the Secret does not exist. */
 export async function readSecret(namespace: string, name: string): Promise<Record<string, string>> {
   const secret = await kube().get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
   if (!secret) throw new Error(`there is no Secret ${namespace}/${name}`);
@@ -155,7 +152,7 @@ interface Service extends KubeObject {
   readonly spec?: { readonly clusterIP?: string };
 }
 
-/** The address of a Service. @throws when it has none. */
+/** Throws if the Service has no cluster IP. */
 export async function serviceIp(namespace: string, name: string): Promise<string> {
   const service = await kube().get<Service>({ apiVersion: "v1", kind: "Service", namespace, name });
   const ip = service?.spec?.clusterIP;
@@ -173,7 +170,7 @@ interface KubeEvent extends KubeObject {
   readonly involvedObject?: { readonly name?: string };
 }
 
-/** Events about the cluster or its pods since a moment (epoch, ms), oldest first. */
+/** Returns the events of the cluster and its pods from `since` (epoch milliseconds) onwards, oldest first. */
 export async function readEvents({ namespace, name }: ClusterRef, since: number): Promise<EventView[]> {
   const events = await limit(5000, kube().list<KubeEvent>({ apiVersion: "v1", kind: "Event", namespace }));
   return events

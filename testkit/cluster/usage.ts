@@ -3,19 +3,19 @@ import { readFileSync } from "node:fs";
 import { isProcess, podProcesses, PROCESSES, type ProcessKind } from "../../sandbox/faults";
 
 export interface Usage {
-  /** Since the process started, ms. */
+  /** The CPU time since the process started. */
   readonly cpuMs: number;
   readonly rssBytes: number;
-  /** The most it ever was. */
+  /** The peak resident set size. */
   readonly peakBytes: number;
-  /** Another one after a restart: then the CPU time has begun again. */
+  /** A changed PID means that the process restarted and its CPU time was reset. */
   readonly pid: number;
 }
 
-/** Linux counts in 1/100 s on every machine it runs on (USER_HZ). */
+/** Linux reports CPU time in units of 1/100 s (USER_HZ). */
 const TICK_MS = 10;
 
-/** CPU time and memory from the text of /proc/PID/stat and /proc/PID/status. Pure. */
+/** Parses the contents of /proc/PID/stat and /proc/PID/status. */
 export function parseUsage(pid: number, stat: string, status: string): Usage {
   // The command's name is in parentheses and may contain anything; utime is field 14, stime 15.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
@@ -25,7 +25,7 @@ export function parseUsage(pid: number, stat: string, status: string): Usage {
   return { pid, cpuMs, rssBytes: bytes("VmRSS"), peakBytes: bytes("VmHWM") };
 }
 
-/** Usage of a pod's processes; those that do not run are absent. */
+/** Processes that are not running are omitted. */
 export async function podUsage(pod: string): Promise<Partial<Record<ProcessKind, Usage>>> {
   const found: Partial<Record<ProcessKind, Usage>> = {};
   for (const process of await podProcesses(pod)) {
@@ -35,11 +35,11 @@ export async function podUsage(pod: string): Promise<Partial<Record<ProcessKind,
   return found;
 }
 
-/** Usage of one process. @throws when it is gone. */
+/** Throws if the process has exited. */
 export const readUsage = (pid: number): Usage =>
   parseUsage(pid, readFileSync(`/proc/${pid}/stat`, "utf8"), readFileSync(`/proc/${pid}/status`, "utf8"));
 
-/** Percent of one core between two readings; undefined when the process is another one now. */
+/** Returns the percentage of one core used between two samples, or undefined if the process restarted. */
 export function cpuPercent(
   before: Usage | undefined,
   after: Usage | undefined,

@@ -47,9 +47,9 @@ const whole: View = {
   replicas: { term: 3, addresses: ["10.244.2.2", "10.244.1.2"] },
 };
 
-test("a whole cluster is healthy", () => expect(unhealthy(whole, 3)).toBeUndefined());
+test("finds no problem in a healthy cluster", () => expect(unhealthy(whole, 3)).toBeUndefined());
 
-describe("what keeps it from being whole is said", () => {
+describe("findClusterHealthProblem reports", () => {
   const cases: { says: string; view: Partial<View> }[] = [
     { says: "2 of 3 pods exist", view: { pods: [pod(0), pod(1)] } },
     { says: "pod shop-1-0 is not Ready", view: { pods: [pod(0), pod(1, { ready: false }), pod(2)] } },
@@ -101,7 +101,7 @@ describe("what keeps it from being whole is said", () => {
   test.each(cases)("$says", ({ says, view }) => expect(unhealthy({ ...whole, ...view }, 3)).toBe(says));
 });
 
-test("of a cluster of one, readers are led to nobody at first, then to the primary", () => {
+test("the replicas Service of a single-instance cluster may be empty or route to the primary", () => {
   const configuration = { term: 3, version: 1, voters: ["a"], witnesses: [], k: 1 };
   const alone = (addresses: readonly string[]) =>
     unhealthy(
@@ -117,25 +117,25 @@ test("of a cluster of one, readers are led to nobody at first, then to the prima
   expect(alone(["10.244.1.2"])).toBe("the replicas' Service leads to 10.244.1.2, not ");
 });
 
-test("of two that say they are primary the one of the higher term counts", () => {
+test("findWritablePrimary picks the ready primary with the highest term", () => {
   const view = { members: members(member(0), member(1, { role: "primary", term: 4 })) };
   expect(primaryOf(view)?.name).toBe("shop-1");
   expect(primaryOf({ members: members(member(0, { ready: false })) })).toBeUndefined();
 });
 
-describe("how a member came back", () => {
+describe("determineRejoinOutcome", () => {
   const since = Date.parse("2026-01-01T00:00:05Z");
   const uuid = "6f691e90-e5bd-11f1-a5a9-2e8c6d218a31";
   const event = (reason: string, message: string, at = since) => ({ at, reason, message });
   const discarded = { at: "2026-01-01T00:00:10Z", gtids: `${uuid}:7`, how: "rewind" } as const;
 
-  test("its status tells what it discarded since the fault", () => {
+  test("reads the transactions discarded since the fault from the member's status", () => {
     expect(comeback(member(0, { discarded }), [], since)).toEqual({ how: "rewind", gtids: `${uuid}:7` });
     expect(comeback(member(0, { discarded }), [], since + 10_000)).toEqual({ how: "kept" });
     expect(comeback(member(0), [], since)).toEqual({ how: "kept" });
   });
 
-  test("so do its events, where a restarted agent has forgotten", () => {
+  test("falls back to events when a restarted agent no longer reports discarded transactions", () => {
     const events = [
       event("TransactionsDiscarded", `shop-0 discarded ${uuid}:6031-6032`),
       event("Cloned", "shop-0 took a clone of shop-1's data"),
@@ -145,7 +145,7 @@ describe("how a member came back", () => {
     expect(comeback(member(0), events, since + 60_000)).toEqual({ how: "kept" });
   });
 
-  test("a clone may discard nothing", () => {
+  test("reports a clone that discarded nothing", () => {
     const events = [event("Cloned", "shop-0 took a clone of shop-1's data")];
     expect(comeback(member(0), events, since)).toEqual({ how: "clone", gtids: undefined });
   });

@@ -1,4 +1,4 @@
-/** A cluster as it is at one moment, and whether it is whole. Pure: read.ts fills it in. */
+/** A snapshot of a cluster, as collected by read.ts, and pure functions that evaluate its health. */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 
@@ -13,22 +13,22 @@ export interface PodView {
 }
 
 export interface Endpoint {
-  /** The term whose leader wrote it. */
+  /** The term of the primary that published the addresses. */
   readonly term?: number;
   readonly addresses: readonly string[];
 }
 
 export interface View {
-  /** Absent: there is no such object. */
+  /** Undefined if the MySQLCluster does not exist. */
   readonly cluster?: MySQLCluster;
   readonly pods: readonly PodView[];
-  /** By instance; those that do not answer are absent. */
+  /** Agent statuses by instance name. Unresponsive agents are omitted. */
   readonly members: ReadonlyMap<string, MemberStatus>;
   readonly primary: Endpoint;
   readonly replicas: Endpoint;
 }
 
-/** The member that is open for writes, of the highest term if two say so. */
+/** Returns the member that accepts writes. If several claim to, the highest term wins. */
 export function primaryOf(view: Pick<View, "members">): MemberStatus | undefined {
   return [...view.members.values()]
     .filter(({ role, ready }) => role === "primary" && ready)
@@ -36,8 +36,8 @@ export function primaryOf(view: Pick<View, "members">): MemberStatus | undefined
 }
 
 /**
- * What keeps the cluster from being whole, in a sentence; undefined when every instance serves, the data
- * Services lead where they should, and the status says so.
+ * Describes the first reason why the cluster is unhealthy. Returns undefined if every instance is ready, the
+ * Services route correctly and the status agrees.
  */
 export function unhealthy(view: View, instances: number): string | undefined {
   return (
@@ -82,7 +82,7 @@ function servicesTrouble(view: View): string | undefined {
   }
   const readers = [...view.members.keys()].filter((name) => name !== primary?.name).map(ipOf);
   const led = [...view.replicas.addresses].sort().join();
-  // The primary serves the readers of a cluster of one, soon after it has opened.
+  // In a single-instance cluster, the primary also serves reads, starting shortly after it becomes writable.
   const isAlone = readers.length === 0 && led === wanted;
   if (!isAlone && led !== readers.sort().join()) {
     return `the replicas' Service leads to ${view.replicas.addresses.join() || "nobody"}, not ${readers.join()}`;
@@ -106,7 +106,8 @@ function statusTrouble(view: View): string | undefined {
 }
 
 /**
- * `kept`: all its data were right; `rewind`, `clone`: transactions that nobody had acknowledged were removed.
+ * `kept` means that the member rejoined with all its data. `rewind` and `clone` name the method that removed
+ * its unacknowledged transactions.
  */
 export interface Comeback {
   readonly how: "kept" | "rewind" | "clone";
@@ -114,14 +115,14 @@ export interface Comeback {
 }
 
 export interface EventView {
-  /** Epoch ms; Kubernetes keeps whole seconds. */
+  /** Epoch milliseconds. Kubernetes stores only whole seconds. */
   readonly at: number;
   readonly reason: string;
   readonly message: string;
 }
 
 /**
- * How a member came back from a fault that began at `since` (epoch, ms), by its events and its own status.
+ * Determines from a member's events and status how it rejoined after a fault at `since` (epoch milliseconds).
  */
 export function comeback(
   member: Pick<MemberStatus, "name" | "discarded"> | undefined,

@@ -1,4 +1,4 @@
-/** Percentiles of what was measured. Pure. */
+/** Summary statistics for measurements. */
 
 export interface Percentiles {
   readonly n: number;
@@ -8,7 +8,7 @@ export interface Percentiles {
   readonly max: number;
 }
 
-/** By nearest rank: every figure is one that was measured. Undefined without values. */
+/** Uses the nearest-rank method, so every result is a measured value. Returns undefined for no values. */
 export function percentiles(values: readonly number[]): Percentiles | undefined {
   const sorted = [...values].sort((a, b) => a - b);
   const rank = (percent: number): number => sorted[Math.ceil((percent / 100) * sorted.length) - 1] ?? NaN;

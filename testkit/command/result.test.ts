@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { machine, row } from "./result";
 import { random } from "../random";
 
-test("a row holds what was measured, and nothing gives no row", () => {
+test("summarises measurements in one rounded row, or in no row if there are none", () => {
   expect(row("mysqld-sigkill", "ms", [900, 800.00049])).toEqual([
     { row: "mysqld-sigkill", unit: "ms", n: 2, p50: 800, p95: 900, p99: 900, max: 900 },
   ]);
@@ -13,7 +13,7 @@ test("the machine's description is one line", () => {
   expect(machine()).toMatch(/^\d+ x .+, \d+ GiB, Linux \S+, Node v\d+\.\d+\.\d+$/);
 });
 
-test("the same seed gives the same choices, another gives others", () => {
+test("createSeededRandom repeats its sequence only for the same seed", () => {
   const draw = (seed: number) => Array.from({ length: 5 }, random(seed));
   expect(draw(7)).toEqual(draw(7));
   expect(draw(7)).not.toEqual(draw(8));

@@ -1,4 +1,4 @@
-/** What a command measured: one shape for all, written to out/ and published in docs/figures. */
+/** The result format shared by all benchmarks. Results are written to out/ and published in docs/figures. */
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
@@ -6,15 +6,15 @@ import { join } from "node:path";
 import { CHECKOUT } from "../../scripts/lib/directories";
 import { percentiles, type Percentiles } from "./percentiles";
 
-/** The content of `out/<name>.json`, of every command that measures. */
+/** The contents of `out/<name>.json`. */
 export interface Result {
   readonly name: string;
   readonly machine: string;
-  /** Of the checkout; with "+" when there were uncommitted changes. */
+  /** The measured commit, followed by "+" if there were uncommitted changes. */
   readonly commit: string;
-  /** All that were measured, when a run was resumed in another checkout. */
+  /** All measured commits, if the run was resumed on another commit. */
   readonly commits?: readonly string[];
-  /** Of the random pauses and choices; null when there are none. */
+  /** The random seed, or null if the benchmark uses no randomness. */
   readonly seed: number | null;
   readonly rows: readonly Row[];
   /** Acknowledged rows that an instance lacks at the end. */
@@ -32,16 +32,16 @@ export interface Row extends Percentiles {
   readonly unit: string;
 }
 
-/** Where commands and tests write; ignored by git. */
+/** The output directory of commands and tests, which Git ignores. */
 export const OUT = join(CHECKOUT, "out");
 
-/** A row of the measured values, rounded to a thousandth; absent when there are none. */
+/** Summarises values in one row, rounded to three decimals. Returns no row if there are no values. */
 export function row(name: string, unit: string, values: readonly number[]): Row[] {
   const found = percentiles(values.map((value) => Math.round(value * 1000) / 1000));
   return found === undefined ? [] : [{ row: name, unit, ...found }];
 }
 
-/** What a command measured; `machine` only when it was not this one. */
+/** A result before it is written. Set `machine` only if the benchmark ran on another machine. */
 export type Measured = Omit<Result, "machine" | "commit"> & { readonly machine?: string };
 
 /** Writes out/<name>.json and returns its path from the checkout's root. */
@@ -67,20 +67,19 @@ export function writeResult(result: Measured): string {
 
 export const FIGURES = join(CHECKOUT, "docs", "figures");
 
-/** Copies out/<name>.json to the published figures. */
+/** Copies out/<name>.json to docs/figures. */
 export function publishResult(name: string): void {
   mkdirSync(FIGURES, { recursive: true });
   copyFileSync(join(OUT, `${name}.json`), join(FIGURES, `${name}.json`));
 }
 
-/** This machine, as results name it. */
 export function machine(): string {
   const model = cpus()[0]?.model.trim().replace(/\s+/g, " ") || "unknown CPU";
   const memory = Math.round(totalmem() / 1024 ** 3);
   return `${cpus().length} x ${model}, ${memory} GiB, Linux ${release()}, Node ${process.version}`;
 }
 
-/** Of the checkout, short; with "+" when there are uncommitted changes other than figures. */
+/** Returns the short hash of HEAD, followed by "+" if there are uncommitted changes outside docs/figures. */
 export function commit(): string {
   try {
     const git = (...args: string[]): string =>

@@ -1,6 +1,6 @@
-/** The settings of a command, from the environment. */
+/** Reads a command's settings from environment variables. */
 
-/** A number above 0. @throws when it is none. */
+/** Throws if the variable is set to anything but a positive number. */
 export function setting(name: string, fallback: number): number {
   const text = process.env[name] ?? "";
   const value = text === "" ? fallback : Number(text);
@@ -8,7 +8,7 @@ export function setting(name: string, fallback: number): number {
   return value;
 }
 
-/** A key of `choices`. @throws when it is none of them. */
+/** Throws if the variable is set to anything but a key of `choices`. */
 export function choice<Key extends string>(
   name: string,
   fallback: Key,

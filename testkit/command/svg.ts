@@ -1,4 +1,4 @@
-/** Just enough SVG for the figures: elements as text. Pure. */
+/** A minimal SVG renderer for charts. */
 
 export type Attributes = Readonly<Record<string, string | number>>;
 
@@ -18,18 +18,17 @@ function open(name: string, attributes: Attributes): string {
   return `<${name}${words.join("")}`;
 }
 
-/** A shape without content. */
+/** Renders an empty element. */
 export const shape = (name: string, attributes: Attributes): string => `${open(name, attributes)}/>`;
 
-/** A line of text. */
 export const text = (content: string, attributes: Attributes): string =>
   `${open("text", attributes)}>${escape(content)}</text>`;
 
-/** A bar that says its figure when it is pointed at. */
+/** Renders a rectangle with a tooltip. */
 export const bar = (title: string, attributes: Attributes): string =>
   `${open("rect", attributes)}><title>${escape(title)}</title></rect>`;
 
-/** A whole picture on white: it is looked at on pages of any colour. */
+/** The document has a white background, so that it is legible on a page of any colour. */
 export function picture(width: number, height: number, content: readonly string[]): string {
   const head = open("svg", {
     xmlns: "http://www.w3.org/2000/svg",

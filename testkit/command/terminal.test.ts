@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { seconds, shorten, table } from "./terminal";
 
-test("a table is aligned, figures flush right, without spaces at the end", () => {
+test("formatTextTable aligns columns left or right and trims trailing spaces", () => {
   expect(
     table(
       ["fault", "outage", "term"],
@@ -18,9 +18,9 @@ test("a table is aligned, figures flush right, without spaces at the end", () =>
   ]);
 });
 
-test("seconds have one decimal", () => expect(seconds(1260)).toBe("1.3 s"));
+test("formatMsAsSeconds rounds to one decimal", () => expect(seconds(1260)).toBe("1.3 s"));
 
-test("a reason is told without npm's remarks and without pages of output", () => {
+test("truncateToolOutput drops npm warnings and keeps the first 20 lines", () => {
   expect(shorten("npm warn x\n\nTypeScript failed:\na.ts(1,1): error\n")).toBe(
     "TypeScript failed:\na.ts(1,1): error",
   );

@@ -1,4 +1,4 @@
-/** What commands print for people: short aligned lines, coloured on a terminal. */
+/** Console output for commands: short aligned lines, coloured on a terminal. */
 import { errorText } from "../errors";
 
 const colours = process.stdout.isTTY && process.env["NO_COLOR"] === undefined;
@@ -14,10 +14,9 @@ export const green = paint(32);
 
 export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 
-/** A line of progress below the last step. */
+/** Prints an indented line below the last step. */
 export const note = (text: string): void => console.log(`    ${text}`);
 
-/** A step that is done, with what it took. */
 export function done(text: string, ms?: number): void {
   const took = ms === undefined ? "" : dim(`  ${seconds(ms)}`);
   console.log(`${green("  ok")} ${text}${took}`);
@@ -36,9 +35,7 @@ export async function step<T>(name: string, work: () => Promise<T>): Promise<T> 
   }
 }
 
-/**
- * Rows under a head, each column as wide as its widest cell; the columns named in `right` are flush right.
- */
+/** Pads each column to its widest cell. `right` lists the indexes of right-aligned columns. */
 export function table(
   head: readonly string[],
   rows: readonly (readonly string[])[],
@@ -55,14 +52,14 @@ export function table(
 
 const LINES_MAX = 20;
 
-/** The first lines of a tool's output, without npm's warnings. Pure. */
+/** Returns the first lines of a tool's output, without npm's warnings. */
 export function shorten(text: string): string {
   const lines = text.split("\n").filter((line) => line.trim() !== "" && !line.startsWith("npm warn"));
   const more = lines.length > LINES_MAX ? [`… ${lines.length - LINES_MAX} more lines`] : [];
   return [...lines.slice(0, LINES_MAX), ...more].join("\n");
 }
 
-/** Prints why the command failed, and where to look; exit code 1. */
+/** Prints the error and troubleshooting hints, and sets the exit code to 1. */
 export function fail(cause: unknown, where: readonly string[]): void {
   const text = errorText(cause);
   console.error(`\n${red("failed:")} ${shorten(text)}`);
@@ -70,7 +67,6 @@ export function fail(cause: unknown, where: readonly string[]): void {
   process.exitCode = 1;
 }
 
-/** Where to look when something failed. */
 export const LOOK = [
   "look at:  make shell, then: kubectl get mysql,pods -o wide; kubectl describe mysql; kubectl logs <pod>",
   "          .sandbox/logs/ for the nodes; docs/quickstart.md, Troubleshooting the quickstart",
