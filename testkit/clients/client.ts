@@ -80,7 +80,7 @@ function within<T>(
   ask: (answer: (error: QueryError | null, value?: T) => void) => void,
 ): Promise<T> {
   return new Promise((done, fail) => {
-    const timer = setTimeout(() => fail(new Timeout(`no answer in ${ms} ms`)), ms);
+    const timer = setTimeout(() => fail(new Timeout(`no response within ${ms} ms`)), ms);
     ask((error, value) => {
       clearTimeout(timer);
       if (error) fail(error);

@@ -16,57 +16,62 @@ const unknown = (at: number, writer = 0): Entry => ({ writer, seq: at, at, outco
 
 const cases: { name: string; log: Entry[]; from: number; to: number; silence?: [number, number] }[] = [
   {
-    name: "a crash: the gap starts before the fault",
+    name: "starts before the fault after a crash",
     log: [ok(90), ok(98), ok(900), ok(910)],
     from: 100,
     to: 2000,
     silence: [98, 900],
   },
   {
-    name: "a hand-over: commits go on for a while",
+    name: "starts after the old primary's last commit in a switchover",
     log: [ok(98), ok(150), ok(600), ok(610)],
     from: 100,
     to: 2000,
     silence: [150, 600],
   },
   {
-    name: "any writer's OK ends it",
+    name: "ends at the first acknowledged commit of any writer",
     log: [ok(98, 0), ok(99, 1), ok(700, 1), ok(800, 0)],
     from: 100,
     to: 2000,
     silence: [99, 700],
   },
   {
-    name: "an unknown outcome is no OK",
+    name: "does not end at a commit of unknown outcome",
     log: [ok(98), unknown(300), ok(700)],
     from: 100,
     to: 2000,
     silence: [98, 700],
   },
   {
-    name: "a gap after the window is another fault's",
+    name: "excludes gaps after the window",
     log: [ok(98), ok(300), ok(3000)],
     from: 100,
     to: 2000,
     silence: [98, 300],
   },
   {
-    name: "a gap before the window is an earlier fault's",
+    name: "excludes gaps before the window",
     log: [ok(0), ok(90), ok(110)],
     from: 100,
     to: 2000,
     silence: [90, 110],
   },
   {
-    name: "the log may be out of order by writer",
+    name: "is found in an unsorted log",
     log: [ok(700, 1), ok(98, 0)],
     from: 100,
     to: 2000,
     silence: [98, 700],
   },
-  { name: "nobody came back", log: [ok(98)], from: 100, to: 2000 },
-  { name: "nobody wrote before", log: [ok(300), ok(400)], from: 100, to: 2000 },
-  { name: "nothing at all", log: [], from: 100, to: 2000 },
+  { name: "is undefined if writes never resumed", log: [ok(98)], from: 100, to: 2000 },
+  {
+    name: "is undefined if nothing was written before the fault",
+    log: [ok(300), ok(400)],
+    from: 100,
+    to: 2000,
+  },
+  { name: "is undefined for an empty log", log: [], from: 100, to: 2000 },
 ];
 
 test.each(cases)("the longest write gap $name", ({ log, from, to, silence }) => {

@@ -32,7 +32,7 @@ describe("evaluateDataConsistency", () => {
     });
     expect(isGood(verdict)).toBe(true);
     expect(verdictText(verdict)).toBe(
-      "2 acknowledged rows are on all 2 instances; checksums of 1 tables and GTID sets agree",
+      "found 2 acknowledged rows on 2 instances; the GTID sets and the checksums of 1 table match",
     );
   });
 
@@ -41,7 +41,7 @@ describe("evaluateDataConsistency", () => {
       name: "an acknowledged row is missing on one instance",
       copies: [copy("shop-0"), copy("shop-1", { rows: new Set(["r/0/1"]) })],
       entries: [entry(1), entry(2)],
-      text: /^1 acknowledged rows missing, 0 instances differ: r\/0\/2 on shop-1$/,
+      text: /^1 acknowledged row missing, 0 instances diverged: r\/0\/2 on shop-1$/,
     },
     {
       name: "a checksum differs",
@@ -56,7 +56,7 @@ describe("evaluateDataConsistency", () => {
       text: /app.porpoise_writes has checksum none instead of 42$/,
     },
     {
-      name: "a transaction too many",
+      name: "an instance has an extra transaction",
       copies: [copy("shop-0"), copy("shop-1", { executed: `${A}:1-10` })],
       entries: [entry(1)],
       text: /gtid_executed .*:1-10 instead of .*:1-9$/,
@@ -65,9 +65,9 @@ describe("evaluateDataConsistency", () => {
       name: "nothing was acknowledged",
       copies: [copy("shop-0")],
       entries: [],
-      text: /nothing to judge$/,
+      text: /nothing to check$/,
     },
-    { name: "there is no instance", copies: [], entries: [entry(1)], text: /missing, 0 instances differ/ },
+    { name: "there is no instance", copies: [], entries: [entry(1)], text: /missing, 0 instances diverged/ },
   ];
   test.each(bad)("fails when $name", ({ copies, entries, text }) => {
     const verdict = judge(copies, written(...entries));

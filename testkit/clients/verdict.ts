@@ -72,12 +72,12 @@ export const isGood = ({ lost, divergent, acknowledged, instances }: Verdict): b
 /** Summarises the report in one sentence, with the first examples of any problems. */
 export function verdictText(verdict: Verdict): string {
   const { lost, divergent, acknowledged, instances, tables } = verdict;
-  if (acknowledged === 0) return "no write was acknowledged: there is nothing to judge";
+  if (acknowledged === 0) return "no write was acknowledged, so there is nothing to check";
   if (isGood(verdict)) {
-    return `${acknowledged} acknowledged rows are on all ${instances} instances; checksums of ${tables} tables and GTID sets agree`;
+    return `found ${formatCount(acknowledged, "acknowledged row")} on ${formatCount(instances, "instance")}; the GTID sets and the checksums of ${formatCount(tables, "table")} match`;
   }
   const examples = [...lost.slice(0, 3), ...divergent.slice(0, 3)].join("; ");
-  return `${lost.length} acknowledged rows missing, ${divergent.length} instances differ: ${examples}`;
+  return `${formatCount(lost.length, "acknowledged row")} missing, ${formatCount(divergent.length, "instance")} diverged: ${examples}`;
 }
 
 /**
@@ -90,7 +90,7 @@ export async function verdict(
   { deadlineMs = 30_000, instances = 3 } = {},
 ): Promise<Verdict> {
   let last: Verdict | undefined;
-  await waitFor("all instances equal", { deadlineMs, everyMs: 500 }, async () => {
+  await waitFor("identical data on all instances", { deadlineMs, everyMs: 500 }, async () => {
     // A witness holds no data.
     const pods = (await readPods(ref)).filter(({ instance }) => instance !== names.witness(ref.name));
     if (pods.length !== instances) return `${pods.length} of ${instances} pods exist`;
@@ -104,6 +104,6 @@ export async function verdict(
   }).catch((cause: unknown) => {
     if (!last) throw cause;
   });
-  if (!last) throw new Error("no verdict"); // Unreachable.
+  if (!last) throw new Error("the consistency check produced no report"); // Unreachable.
   return last;
 }

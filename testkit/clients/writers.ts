@@ -100,7 +100,7 @@ export class Writers {
 
   /** Waits for a commit acknowledged after `since` (epoch, ms). */
   awaitOk(since: number, deadlineMs: number): Promise<Entry> {
-    return waitFor("a write acknowledged", { deadlineMs }, async () => {
+    return waitFor("an acknowledged write", { deadlineMs }, async () => {
       this.assertRunning();
       const found = (await this.latest()).find(({ outcome, at }) => outcome === "ok" && at > since);
       return found ? { value: found } : `none since ${new Date(since).toISOString()}`;
@@ -108,7 +108,7 @@ export class Writers {
   }
 
   private async awaitOkOfEach(writers: number): Promise<void> {
-    await waitFor("every writer wrote", { deadlineMs: 30_000 }, async () => {
+    await waitFor("a write from every writer", { deadlineMs: 30_000 }, async () => {
       this.assertRunning();
       const wrote = new Set((await this.latest()).map(({ writer }) => writer));
       return wrote.size === writers ? { value: undefined } : `${wrote.size} of ${writers} writers wrote`;
@@ -116,7 +116,8 @@ export class Writers {
   }
 
   private assertRunning(): void {
-    if (this.child.exitCode !== null) throw new Error(`the clients ended: ${this.errorText.slice(0, 500)}`);
+    if (this.child.exitCode !== null)
+      throw new Error(`the load generator exited: ${this.errorText.slice(0, 500)}`);
   }
 
   /** Stops the writers, and kills the process if it has not exited within 15 s. */

@@ -51,18 +51,18 @@ export async function ensureNamespace(name: string): Promise<void> {
 export async function deleteCluster(ref: ClusterRef, deadlineMs = 120_000): Promise<void> {
   const { namespace, name } = ref;
   await kubectl(["-n", namespace, "delete", "mysqlcluster", name, "--ignore-not-found", "--wait=false"]);
-  await waitFor(`cluster ${namespace}/${name} gone`, { deadlineMs, everyMs: 250 }, async () => {
-    if (await readCluster(ref)) return "the MySQLCluster is still there";
+  await waitFor(`deletion of cluster ${namespace}/${name}`, { deadlineMs, everyMs: 250 }, async () => {
+    if (await readCluster(ref)) return "the MySQLCluster still exists";
     const pods = await readPods(ref);
-    return pods.length === 0 ? { value: undefined } : `${pods.length} pods are still there`;
+    return pods.length === 0 ? { value: undefined } : `${formatCount(pods.length, "pod")} remaining`;
   });
 }
 
 /** Deletes a namespace with all its contents, including volumes, and waits until it is gone. */
 export async function deleteNamespace(name: string, deadlineMs = 120_000): Promise<void> {
   await kubectl(["delete", "namespace", name, "--ignore-not-found", "--wait=false"]);
-  await waitFor(`namespace ${name} gone`, { deadlineMs, everyMs: 500 }, async () => {
+  await waitFor(`deletion of namespace ${name}`, { deadlineMs, everyMs: 500 }, async () => {
     const left = await kubectl(["get", "namespace", name, "--ignore-not-found", "-o", "name"]);
-    return left.trim() === "" ? { value: undefined } : "it is still there";
+    return left.trim() === "" ? { value: undefined } : "the namespace still exists";
   });
 }

@@ -10,10 +10,10 @@ const said = (view: Partial<View>): string[] => [...statusLines({ ...empty, ...v
 
 test("describes each startup stage until the agent reports its own phase", () => {
   expect(said({})).toEqual(["applied"]);
-  expect(said({ pods: [pod] })).toEqual(["applied", "waits for a node"]);
-  expect(said({ pods: [{ ...pod, node: "node1" }] })).toEqual(["applied", "starts on node1"]);
+  expect(said({ pods: [pod] })).toEqual(["applied", "waiting for a node"]);
+  expect(said({ pods: [{ ...pod, node: "node1" }] })).toEqual(["applied", "starting on node1"]);
   const pods = [{ ...pod, node: "node1", ip: "10.244.1.2" }];
-  expect(said({ pods })).toEqual(["applied", "its agent starts"]);
+  expect(said({ pods })).toEqual(["applied", "starting the agent"]);
   expect(said({ pods, members: says("initialising") })).toEqual(["applied", "initialising"]);
 });
 

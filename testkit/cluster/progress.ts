@@ -17,8 +17,8 @@ function clusterLine(status: Status | undefined): string {
 }
 
 function podLine({ node, ip }: View["pods"][number]): string {
-  if (node === undefined) return "waits for a node";
-  return ip === undefined ? `starts on ${node}` : "its agent starts";
+  if (node === undefined) return "waiting for a node";
+  return ip === undefined ? `starting on ${node}` : "starting the agent";
 }
 
 /**

@@ -129,7 +129,7 @@ export function awaitHealthy(
   ref: ClusterRef,
   { deadlineMs, instances = 3, onView }: HealthWait,
 ): Promise<View> {
-  return waitFor(`cluster ${refText(ref)} whole`, { deadlineMs, everyMs: 250 }, async () => {
+  return waitFor(`cluster ${refText(ref)} to be healthy`, { deadlineMs, everyMs: 250 }, async () => {
     const view = await readView(ref);
     onView?.(view);
     return unhealthy(view, instances) ?? { value: view };
@@ -143,7 +143,7 @@ interface Secret extends KubeObject {
 /** Returns a Secret's decoded values. Throws if the Secret does not exist. */
 export async function readSecret(namespace: string, name: string): Promise<Record<string, string>> {
   const secret = await kube().get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
-  if (!secret) throw new Error(`there is no Secret ${namespace}/${name}`);
+  if (!secret) throw new Error(`Secret ${namespace}/${name} does not exist`);
   const decode = (text: string): string => Buffer.from(text, "base64").toString("utf8");
   return Object.fromEntries(Object.entries(secret.data ?? {}).map(([key, value]) => [key, decode(value)]));
 }
@@ -157,7 +157,7 @@ export async function serviceIp(namespace: string, name: string): Promise<string
   const service = await kube().get<Service>({ apiVersion: "v1", kind: "Service", namespace, name });
   const ip = service?.spec?.clusterIP;
   if (ip === undefined || ip === "" || ip === "None")
-    throw new Error(`Service ${namespace}/${name} has no address`);
+    throw new Error(`Service ${namespace}/${name} has no cluster IP`);
   return ip;
 }
 

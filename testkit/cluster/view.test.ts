@@ -54,9 +54,9 @@ describe("findClusterHealthProblem reports", () => {
     { says: "2 of 3 pods exist", view: { pods: [pod(0), pod(1)] } },
     { says: "pod shop-1-0 is not Ready", view: { pods: [pod(0), pod(1, { ready: false }), pod(2)] } },
     { says: "pod shop-1-0 is being deleted", view: { pods: [pod(0), pod(1, { deleting: true }), pod(2)] } },
-    { says: "the agent of shop-2 does not answer", view: { members: members(member(0), member(1)) } },
+    { says: "the agent of shop-2 is not responding", view: { members: members(member(0), member(1)) } },
     {
-      says: "2 members say that they are primary",
+      says: "2 members report the primary role",
       view: { members: members(member(0), member(1, { role: "primary" }), member(2)) },
     },
     {
@@ -82,15 +82,18 @@ describe("findClusterHealthProblem reports", () => {
       view: { members: members(member(0), member(1, { errant: "x:1" }), member(2)) },
     },
     {
-      says: "the primary's Service leads to nobody, not 10.244.0.2",
+      says: "the primary Service routes to [], expected [10.244.0.2]",
       view: { primary: { addresses: [] } },
     },
     {
-      says: "the replicas' Service leads to 10.244.1.2, not 10.244.1.2,10.244.2.2",
+      says: "the replicas Service routes to [10.244.1.2], expected [10.244.1.2,10.244.2.2]",
       view: { replicas: { addresses: ["10.244.1.2"] } },
     },
     { says: "the MySQLCluster has no status yet", view: { cluster: undefined } },
-    { says: "the status is of an older generation", view: { cluster: cluster({ observedGeneration: 1 }) } },
+    {
+      says: "the status describes an older generation",
+      view: { cluster: cluster({ observedGeneration: 1 }) },
+    },
     { says: "the phase is Degraded", view: { cluster: cluster({ phase: "Degraded" }) } },
     {
       says: "the status names shop-1 as primary, not shop-0",
@@ -114,7 +117,7 @@ test("the replicas Service of a single-instance cluster may be empty or route to
       1,
     );
   expect([alone([]), alone(["10.244.0.2"])]).toEqual([undefined, undefined]);
-  expect(alone(["10.244.1.2"])).toBe("the replicas' Service leads to 10.244.1.2, not ");
+  expect(alone(["10.244.1.2"])).toBe("the replicas Service routes to [10.244.1.2], expected []");
 });
 
 test("findWritablePrimary picks the ready primary with the highest term", () => {

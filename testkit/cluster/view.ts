@@ -57,10 +57,10 @@ function podsTrouble({ pods }: View, instances: number): string | undefined {
 function membersTrouble(view: View, instances: number): string | undefined {
   const members = [...view.members.values()];
   const silent = view.pods.find(({ instance }) => !view.members.has(instance));
-  if (silent) return `the agent of ${silent.instance} does not answer`;
+  if (silent) return `the agent of ${silent.instance} is not responding`;
   const primaries = members.filter(({ role }) => role === "primary");
   const [primary] = primaries;
-  if (primaries.length !== 1 || !primary) return `${primaries.length} members say that they are primary`;
+  if (primaries.length !== 1 || !primary) return `${primaries.length} members report the primary role`;
   const behind = members.find(({ term }) => term !== primary.term);
   if (behind) return `${behind.name} is in term ${behind.term}, the primary in ${primary.term}`;
   const voters = primary.configuration?.voters.length ?? 0;
@@ -78,14 +78,14 @@ function servicesTrouble(view: View): string | undefined {
   const isAll = view.cluster?.spec?.group?.writers === "all";
   const writers = (isAll ? [...view.members.keys()].map(ipOf) : [wanted]).sort().join();
   if ([...view.primary.addresses].sort().join() !== writers) {
-    return `the primary's Service leads to ${view.primary.addresses.join() || "nobody"}, not ${writers}`;
+    return `the primary Service routes to [${view.primary.addresses.join()}], expected [${writers}]`;
   }
   const readers = [...view.members.keys()].filter((name) => name !== primary?.name).map(ipOf);
   const led = [...view.replicas.addresses].sort().join();
   // In a single-instance cluster, the primary also serves reads, starting shortly after it becomes writable.
   const isAlone = readers.length === 0 && led === wanted;
   if (!isAlone && led !== readers.sort().join()) {
-    return `the replicas' Service leads to ${view.replicas.addresses.join() || "nobody"}, not ${readers.join()}`;
+    return `the replicas Service routes to [${view.replicas.addresses.join()}], expected [${readers.join()}]`;
   }
   return undefined;
 }
@@ -96,7 +96,7 @@ function statusTrouble(view: View): string | undefined {
   if (!status) return "the MySQLCluster has no status yet";
   const primary = primaryOf(view);
   if (status.observedGeneration !== cluster?.metadata.generation)
-    return "the status is of an older generation";
+    return "the status describes an older generation";
   const wanted = status.replicaOf?.state === "Following" ? "ReadOnly" : "Ready";
   if (status.phase !== wanted) return `the phase is ${status.phase}`;
   if (status.primary !== primary?.name)

@@ -55,7 +55,7 @@ const LINES_MAX = 20;
 /** Returns the first lines of a tool's output, without npm's warnings. */
 export function shorten(text: string): string {
   const lines = text.split("\n").filter((line) => line.trim() !== "" && !line.startsWith("npm warn"));
-  const more = lines.length > LINES_MAX ? [`… ${lines.length - LINES_MAX} more lines`] : [];
+  const more = lines.length > LINES_MAX ? [`… ${formatCount(lines.length - LINES_MAX, "more line")}`] : [];
   return [...lines.slice(0, LINES_MAX), ...more].join("\n");
 }
 
@@ -68,6 +68,6 @@ export function fail(cause: unknown, where: readonly string[]): void {
 }
 
 export const LOOK = [
-  "look at:  make shell, then: kubectl get mysql,pods -o wide; kubectl describe mysql; kubectl logs <pod>",
-  "          .sandbox/logs/ for the nodes; docs/quickstart.md, Troubleshooting the quickstart",
+  "To investigate, run make sandbox-shell, then: kubectl get mysql,pods -o wide; kubectl describe mysql; kubectl logs <pod>",
+  "Node logs are in .sandbox/logs/. See docs/quickstart.md, Troubleshooting the quickstart",
 ];
