@@ -1,4 +1,4 @@
-/** A new cluster that begins as a copy of another one: `bootstrap.clone`, or the one that it follows. */
+/** Bootstraps a cluster by cloning the cluster in `bootstrap.clone`, or the one that it replicates from. */
 import { names } from "../../api/kinds/names";
 import { cloningOf } from "../backup/jobs/cloning";
 import type { Context } from "../run/context";
@@ -19,7 +19,7 @@ export async function findClone(context: Context): Promise<Sought> {
   }
   const cloning = cloningOf(context.cluster, site);
   if (!("config" in cloning)) return cloning;
-  // A follower has it for its link.
+  // A replica cluster already has this Secret for its replication link.
   if (context.cluster.spec.replicaOf === undefined) await context.applier.all([accessSecret(context, site)]);
   return {
     ...{ command: "clone", ...cloning, place: { place: {} }, mark: `cluster ${site.name}` },
@@ -29,7 +29,7 @@ export async function findClone(context: Context): Promise<Sought> {
   };
 }
 
-/** When the copy is there, nobody here may read the other any more. */
+/** Once the clone is complete, this namespace must no longer have access to the source cluster. */
 export async function forgetAccess(context: Context): Promise<void> {
   if (context.cluster.spec.replicaOf === undefined)
     await removeOwn(context, { apiVersion: "v1", kind: "Secret", name: names.link(context.name) });

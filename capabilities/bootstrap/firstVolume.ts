@@ -1,6 +1,6 @@
 /**
- * A new cluster that begins with data. Before any instance is made a Job fills the data volume of the first
- * one; that one then begins with them, and the others copy from it.
+ * Bootstraps a cluster with data. Before any instance is created, a Job fills the first instance's data
+ * volume. That instance starts on the data, and the others clone it.
  */
 import { beginsOutside, beginsWithData, beginsWithSql } from "../../api/kinds/bootstrap";
 import { ANNOTATION } from "../../api/kinds/labels";
@@ -22,23 +22,23 @@ import type { Observed } from "../run/observed";
 import { stuck, type Facts, type Finding } from "../run/status/facts";
 
 export interface Filling extends VolumeFilling {
-  /** As the beginning of a sentence: `The restore failed`. */
+  /** The prefix of an error message: `The restore failed`. */
   readonly failed: string;
-  /** When this changes, what has failed is tried again. */
+  /** A failed Job is retried when this value changes. */
   readonly version: string;
-  /** What it reads is looked at each time, so a correction counts at once. */
+  /** Every reconcile reads the Job's inputs, so a correction triggers a retry. */
   readonly isSeen?: true;
-  /** What has failed may be gone a moment later. */
+  /** Failures may be transient, so the Job is retried periodically. */
   readonly isRepeated?: true;
-  /** Told once, before anything is made. */
+  /** Emitted once, before anything is created. */
   readonly warning?: () => Promise<string | undefined>;
 }
 
-/** `waitsFor`: the end of a sentence. */
+/** A wait with the reason BackupInProgress ends without user action, so it never stalls the cluster. */
 export type Sought = Filling | { readonly waitsFor: string } | { readonly failure: string };
 
 type FirstVolumeFacts = Partial<Observed>;
-/** A Job that has ended goes after an hour (jobs.ts), and then a new one is created. */
+/** A finished Job is deleted after an hour (jobs.ts), and then a new one is created. */
 function wayOut(job: string, { isSeen, isRepeated }: Filling): string {
   if (isSeen === true) return "Correct it: it is tried again within a minute.";
   const when = isRepeated === true ? `within ${REPEAT_MS / 60_000} minutes` : "after an hour";
@@ -52,7 +52,7 @@ export const repeated = ({ cluster, now }: Context): Pick<Filling, "version" | "
   isRepeated: true,
 });
 
-/** `purpose`: the Job's name and label. `find` is asked while there is something to do. */
+/** `purpose` names and labels the Job. `find` is called only until the volume is filled. */
 export async function fillFirstVolume(
   context: Context,
   purpose: string,
@@ -75,7 +75,7 @@ export async function fillFirstVolume(
   return fill(context, filling, { instance, purpose });
 }
 
-/** Objects may come in any order, and a backup may be under way. */
+/** Objects can be applied in any order, so a missing one does not stall the cluster immediately. */
 const PATIENCE_MS = 60_000;
 const PASSES = /^MySQLBackup \S+ to succeed$/;
 
@@ -86,7 +86,7 @@ function waiting({ cluster, now }: Context, waitsFor: string): FirstVolumeFacts 
   return { restoring: { message }, ...(isStuck && { firstDataWait: message }) };
 }
 
-/** Half of a backup is no data of a cluster, also when nobody wants the other half any more. */
+/** A cluster must never start on a partly restored volume, even if the restore is removed from the spec. */
 export async function halfFilled(context: Context): Promise<FirstVolumeFacts> {
   const ref = volumeRef(context, firstOf(context));
   if (volumeOf(await context.kube.get<KubeObject>(ref)) !== "begun") return {};
@@ -128,7 +128,10 @@ async function fill(
   return { restoring: { message: "Tries again." }, bootstrapResult };
 }
 
-/** A quota on Jobs, or the Secret of a store elsewhere. @throws what no person can mend */
+/**
+ * Reports an error that the user can fix, such as a Job quota or a store's missing Secret. Rethrows other
+ * errors.
+ */
 function withoutJob({ doing }: Filling, error: unknown): Awaited<ReturnType<typeof fillVolume>> {
   const why = jobRefusal(error);
   if (why === undefined) throw error;
@@ -143,7 +146,7 @@ export async function readUnrecordedRestore(context: Context): Promise<FirstVolu
   return restoredIn(claim?.metadata.annotations?.[ANNOTATION.restoredData]);
 }
 
-/** Told until the cluster has a primary: its status keeps it from then on. */
+/** The annotation is read until the cluster has a primary. After that, the status keeps the value. */
 const restoredIn = (note: string | undefined): FirstVolumeFacts =>
   note === undefined ? {} : { restored: JSON.parse(note) as Observed["restored"] };
 
@@ -153,7 +156,7 @@ export function bootstrapError({ cluster, initialised, observed }: Facts): strin
   return observed.bootstrapResult ? observed.bootstrapResult.error : cluster.status?.bootstrapError;
 }
 
-/** Condition Stalled: the bootstrap has failed and no retry has succeeded yet, or it waits for a person. */
+/** Sets Stalled if the bootstrap has failed and no retry has succeeded yet, or if it needs user action. */
 export function bootstrapConditions(facts: Facts): readonly Finding[] {
   const { spec } = facts.cluster;
   const { restoring, firstDataWait } = facts.observed;
@@ -167,6 +170,6 @@ export function bootstrapConditions(facts: Facts): readonly Finding[] {
 
 const failing = (failure: string): FirstVolumeFacts => ({ restoring: { message: failure, failure } });
 
-/** Of the first instance: it founds the cluster. */
+/** The first instance bootstraps the cluster. */
 const firstOf = ({ cluster }: Context): string =>
   membersOf(cluster).find(({ kind }) => kind === "voter")?.name ?? names.instance(cluster.metadata.name, 0);

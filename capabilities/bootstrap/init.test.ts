@@ -1,4 +1,4 @@
-/** A new cluster from SQL: a Job makes the data of the first instance before there is one. */
+/** Tests bootstrapping from SQL, where a Job creates the first instance's data before the instance exists. */
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -21,7 +21,7 @@ const put = (kind: "ConfigMap" | "Secret", name: string, data: Record<string, st
   w.kube.put({ apiVersion: "v1", kind, metadata: { name, namespace: "retail" }, data } as never);
 const message = () => w.condition("Reconciling").message;
 
-test("database and owner alone need no Job: they are in the Secret of the application", async () => {
+test("needs no Job for only a database and an owner, which go into the application Secret", async () => {
   await create({ database: "orders", owner: "web", timeZones: true });
   expect(w.jobs()).toEqual([]);
   expect(w.sets()).toEqual(["shop-0", "shop-1", "shop-2"]);
@@ -31,10 +31,10 @@ test("database and owner alone need no Job: they are in the Secret of the applic
   expect(read("uri")).toMatch(/^mysql:\/\/web:[^@]+@.*\/orders$/);
 });
 
-describe("SQL", () => {
+describe("bootstrapping from SQL", () => {
   const sqlFrom = [{ configMap: "schema" }, { secret: "accounts", key: "users.sql" }];
 
-  test("is run by a Job on the volume of the first instance; then the instances are made", async () => {
+  test("runs a Job on the first instance's volume and then creates the instances", async () => {
     put("ConfigMap", "schema", { "1.sql": "CREATE TABLE t (a INT)", "2.sql": "INSERT INTO t VALUES (1)" });
     put("Secret", "accounts", { "users.sql": "Q1JFQVRFIFVTRVIgam9l", other: "" });
     await create(
@@ -53,7 +53,7 @@ describe("SQL", () => {
     expect(w.sets()).toEqual(["shop-0", "shop-1", "shop-2"]);
   });
 
-  test("waits for what is not there", async () => {
+  test("waits for a missing ConfigMap or Secret key", async () => {
     await create({ sqlFrom });
     expect(message()).toBe("Waits for ConfigMap schema, which does not exist.");
     put("ConfigMap", "schema", { "1.sql": "SELECT 1" });
@@ -63,7 +63,7 @@ describe("SQL", () => {
     expect([w.jobs(), w.sets()]).toEqual([[], []]);
   });
 
-  test("a failure is told with the file and the line; another text is tried at once", async () => {
+  test("reports the file and line of an error, and retries when the SQL changes", async () => {
     put("ConfigMap", "schema", { "1.sql": "CREATE TABEL t (a INT)" });
     await create({ sqlFrom: [{ configMap: "schema" }] });
     w.startJobs();
@@ -83,7 +83,7 @@ describe("SQL", () => {
     expect(w.jobs()).toHaveLength(1);
   });
 
-  test("of a store is read there, with the store's own Secret", async () => {
+  test("reads SQL files from a backup store", async () => {
     await create({ sqlFrom: [{ store: "main", path: "dumps/shop.sql.gz" }] }, { backup: STORES });
     expect(w.configOf(w.jobs()[0])).toMatchObject({
       store: { bucket: "shop-mysql" },

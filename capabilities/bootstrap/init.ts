@@ -1,7 +1,7 @@
 /**
- * A new cluster from SQL (spec.bootstrap.init): a Job makes the data of the first instance with it, before
- * there is one. So it runs once, no application meets half of it, and what fails leaves nothing. Without SQL
- * an empty server is enough: then there is no Job.
+ * Bootstraps a cluster from SQL (spec.bootstrap.init). A Job runs the SQL before the first instance exists,
+ * so it runs once, no application sees a partial result, and a failure leaves nothing behind. Without SQL, no
+ * Job is needed.
  */
 import type { V1Volume } from "@kubernetes/client-node";
 import type { InitConfig, SqlSource } from "../../api/wire/backups";
@@ -27,7 +27,7 @@ import { ofSql } from "./sqlOptions";
 
 const FOLDER = "/etc/porpoise/sql";
 
-/** Comes before instances, as restore does. */
+/** Runs before the instances reconciler, as the bootstrap restore does. */
 export const bootstrapInitReconciler: Reconciler = {
   name: "init",
   rights: [...JOBS, FILLED_VOLUMES],
@@ -47,7 +47,7 @@ export async function reconcileInit(context: Context): Promise<Partial<Observed>
   return restoring ? { ...facts, restoring: { ...restoring, isCreation: true } } : facts;
 }
 
-/** Of a cluster that begins as a copy of a server outside: the statements come from there. */
+/** Plans the initial copy of an external server, which supplies the SQL statements. */
 async function findCopy(context: Context): Promise<Sought> {
   const { cluster, observed } = context;
   const isOnce = !movesIn(cluster.spec);
@@ -82,7 +82,7 @@ async function findFilling(context: Context, wanted: InitSpec): Promise<Sought> 
     ...(place && { store: configOf(place.place) }),
     data: POD_PATHS.data,
     options: ofSql(observed.options ?? {}),
-    // A Secret that a person made before the cluster has names of its own.
+    // A Secret that the user created before the cluster may specify different names.
     ...{ database: valueOf(app, "database"), owner: valueOf(app, "username") },
     ...(charset !== undefined && { charset }),
     ...(collation !== undefined && { collation }),
@@ -104,8 +104,8 @@ interface FoundSql {
   readonly source: SqlSource;
   readonly mounted?: PodVolumes;
   /**
-   * Of the object that it is in: a change is tried at once. Not a digest: who reads Jobs could try passwords
-   * with it.
+   * The source object's resourceVersion, so that an edit triggers a retry. A digest would let anyone who can
+   * read Jobs test guesses of passwords in the SQL.
    */
   readonly version: string;
 }
@@ -147,7 +147,7 @@ type WithData = KubeObject & {
   readonly binaryData?: Readonly<Record<string, string>>;
 };
 
-/** Of this namespace. */
+/** Looks up a ConfigMap or Secret in the cluster's namespace. */
 async function findObject(
   { kube, namespace }: Context,
   { configMap, secret = "", key, at }: InitSource,

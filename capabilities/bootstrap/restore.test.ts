@@ -1,4 +1,6 @@
-/** A new cluster from a backup: the first instance's volume is filled before any instance is made. */
+/**
+ * Tests bootstrapping from a backup, where the first instance's volume is filled before any instance exists.
+ */
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -20,7 +22,7 @@ const create = async (spec: MySQLClusterSpec) => {
 };
 const mark = () => w.kube.find(VOLUME)?.metadata.annotations?.["porpoise.dev/restored"];
 
-test("by store and path: a Job fills the volume, then the instances are made", async () => {
+test("restores a backup by store and path with a Job, and then creates the instances", async () => {
   await create(FROM_STORE);
   expect(w.sets()).toEqual([]);
   expect(w.cluster().status?.phase).toBe("Restoring");
@@ -48,7 +50,7 @@ test("by store and path: a Job fills the volume, then the instances are made", a
   expect(w.sets()).toEqual(["shop-0", "shop-1", "shop-2"]);
 });
 
-test("to a moment: the Job is told how far; event and status say what was restored", async () => {
+test("passes a point-in-time target to the Job and reports the result in an event and the status", async () => {
   const to = { time: "2026-11-21T09:41:00Z" };
   const skipGtids = "3e11fa47-71ca-11e1-9e33-c80aa9429562:23";
   await create({ backup: STORES, bootstrap: { restore: { store: "main", path: "5e0c", to, skipGtids } } });
@@ -72,7 +74,7 @@ test("to a moment: the Job is told how far; event and status say what was restor
   expect(w.events("Succeeded")).toEqual([said]);
   await w.run();
   expect(w.cluster().status?.restored).toEqual({ path: PATH, time: restoredTo, to: restoredTo, gtid: gtids });
-  // It stays, whatever becomes of the volume.
+  // The status keeps the result even if the volume is deleted.
   w.kubernetes();
   w.serve(["shop-0", "shop-1", "shop-2"]);
   await w.run();
@@ -81,7 +83,7 @@ test("to a moment: the Job is told how far; event and status say what was restor
   expect(w.cluster().status?.restored).toEqual({ path: PATH, time: restoredTo, to: restoredTo, gtid: gtids });
 });
 
-test("once it has a primary nothing is ever restored over it, whatever became of the volume", async () => {
+test("never restores again once the cluster has had a primary, even if the volume is deleted", async () => {
   await w.ready(FROM_STORE).catch(() => undefined);
   w.startJobs();
   w.end(JOB, GOOD_RESULT);
@@ -95,19 +97,19 @@ test("once it has a primary nothing is ever restored over it, whatever became of
   expect(w.condition("StorageHealthy").reason).toBe("Deleted");
 });
 
-test("a controller that starts anew goes on where the last one was", async () => {
+test("resumes a bootstrap restore after a controller restart", async () => {
   await create(FROM_STORE);
   w.startJobs();
   w.startAnew();
   await w.run();
   expect([w.jobs().length, w.sets()]).toEqual([1, []]);
-  // The Job is gone with its node, and the volume is half full: that is no data of a cluster.
+  // The Job is lost with its node. No instance may start on the partly filled volume.
   w.kube.objects.delete(`Job retail/${JOB}`);
   await w.run();
   expect([w.jobs().length, w.sets(), mark()]).toEqual([1, [], "begun"]);
 });
 
-describe("a failure", () => {
+describe("a failed bootstrap restore", () => {
   beforeEach(async () => {
     await create(FROM_STORE);
     w.startJobs();
@@ -115,7 +117,7 @@ describe("a failure", () => {
     await w.run();
   });
 
-  test("is told in Stalled, and stays until the spec changes", async () => {
+  test("is reported in the Stalled condition and is not retried immediately", async () => {
     expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "RestoreFailed" });
     expect(w.condition("Stalled").message).toMatch(
       /^The restore failed: No backup at this path\. It is tried again/,
@@ -125,7 +127,7 @@ describe("a failure", () => {
     expect([w.jobs().length, w.sets()]).toEqual([1, []]);
   });
 
-  test("another spec: it is tried again", async () => {
+  test("is retried when the spec changes", async () => {
     w.change({ ...FROM_STORE, backup: { stores: [{ name: "main", gcs: { bucket: "right" } }] } });
     await w.run();
     await w.run();
@@ -134,7 +136,7 @@ describe("a failure", () => {
   });
 });
 
-describe("by MySQLBackup", () => {
+describe("bootstrapping from a MySQLBackup", () => {
   const spec = { bootstrap: { restore: { backup: "nightly" } } };
   const STATUS = { phase: "Succeeded", path: PATH, store: STORES.stores?.[0] };
   const backup = (status: object, clusterNamespace?: string) => {
@@ -142,14 +144,14 @@ describe("by MySQLBackup", () => {
     w.kube.put({ ...w.backup("nightly")!, status } as never);
   };
 
-  test("its own store and path", async () => {
+  test("uses the store and path in the backup's status", async () => {
     backup(STATUS);
     await create(spec);
     expect(w.configOf(w.jobs()[0])).toMatchObject({ path: PATH, store: { bucket: "shop-mysql" } });
     expect(w.events("BackupPassedOver")).toEqual([]);
   });
 
-  test("status and event name the backup and its date", async () => {
+  test("reports the backup's name and time", async () => {
     backup(STATUS);
     await create(spec);
     w.startJobs();
@@ -163,7 +165,7 @@ describe("by MySQLBackup", () => {
     });
   });
 
-  test("accounts that no MySQLUser declares open it by their former passwords: status and event name them", async () => {
+  test("lists unmanaged accounts that keep their old passwords in the status and the event", async () => {
     backup(STATUS);
     const spec = { cluster: "shop", name: "api" };
     const metadata = { name: "shop-api", namespace: "retail", labels: { "porpoise.dev/cluster": "shop" } };
@@ -179,7 +181,7 @@ describe("by MySQLBackup", () => {
     expect(w.cluster().status?.restored?.accounts).toEqual(["late@10.%", "report@%"]);
   });
 
-  test("a newer one of a cluster of this name: an event says so, for a manifest may be a year old", async () => {
+  test("warns when a cluster of the same name has a newer backup", async () => {
     backup({ ...STATUS, endTime: "2026-11-21T02:35:00Z" });
     w.ask("newest");
     const status = { phase: "Succeeded", path: "77aa/base/x", endTime: "2026-11-30T02:35:00Z" };
@@ -190,7 +192,7 @@ describe("by MySQLBackup", () => {
     ]);
   });
 
-  test("waits until there is one, and until it has succeeded", async () => {
+  test("waits until the backup exists and has succeeded", async () => {
     await create(spec);
     expect(w.condition("Reconciling").message).toBe("Waits for MySQLBackup nightly, which does not exist.");
     backup({ phase: "Running" });
@@ -202,7 +204,7 @@ describe("by MySQLBackup", () => {
   test.each([
     ["that has failed", { phase: "Failed" }, undefined, /has failed: there is nothing to restore/],
     ["of a cluster elsewhere", STATUS, "platform", /is of a cluster in platform\. Name its store and path\./],
-  ])("one %s is refused", async (_, status, namespace, says) => {
+  ])("rejects a backup %s", async (_, status, namespace, says) => {
     backup(status, namespace);
     await create(spec);
     expect(w.condition("Stalled").message).toMatch(says);
@@ -210,7 +212,7 @@ describe("by MySQLBackup", () => {
   });
 });
 
-test("spec.bootstrap.restore taken out half-way: no instance is made on half of a backup", async () => {
+test("creates no instance when spec.bootstrap.restore is removed during the restore", async () => {
   await create(FROM_STORE);
   w.startJobs();
   w.change({ backup: STORES });
@@ -221,7 +223,7 @@ test("spec.bootstrap.restore taken out half-way: no instance is made on half of 
   );
 });
 
-test("a volume that somebody else has filled is left alone", async () => {
+test("does not restore over an existing volume", async () => {
   w.kube.put({
     ...{ apiVersion: "v1", kind: "PersistentVolumeClaim" },
     metadata: { name: "data-shop-0-0", namespace: "retail" },

@@ -1,6 +1,6 @@
 /**
- * A new cluster from a backup (spec.bootstrap.restore): which one, and from where. firstVolume.ts does the
- * rest.
+ * Resolves the backup from which a new cluster is bootstrapped (spec.bootstrap.restore). firstVolume.ts runs
+ * the Job.
  */
 import type { RestoreConfig } from "../../api/wire/backups";
 import type { AdoptConfig } from "../../api/wire/snapshots";
@@ -35,7 +35,7 @@ import {
 } from "./firstVolume";
 import { ofSql } from "./sqlOptions";
 
-/** Comes before instances: while it goes on none is made. */
+/** Runs before the instances reconciler, because no instance may be created during the restore. */
 export const bootstrapRestoreReconciler: Reconciler = {
   name: "restore",
   rights: [...JOBS, FILLED_VOLUMES, READ_SNAPSHOTS],
@@ -62,7 +62,10 @@ export async function reconcileRestore(context: Context): Promise<Partial<Observ
   return fillFirstVolume(context, "restore", () => findFilling(context, wanted));
 }
 
-/** The newest backup spares the other cluster, and the archive has the rest. */
+/**
+ * With `replicaOf.store`, restores the latest backup to keep load off the source cluster. The archive
+ * supplies the rest.
+ */
 async function fillWithCopy(context: Context): Promise<Partial<Observed>> {
   const { store } = context.cluster.spec.replicaOf ?? {};
   const facts = await fillFirstVolume(context, "restore", async () => {
@@ -75,7 +78,7 @@ async function fillWithCopy(context: Context): Promise<Partial<Observed>> {
   return facts;
 }
 
-/** Of a VolumeSnapshot that somebody has: there is no store, and nothing is known of it but what is on it. */
+/** Plans a bootstrap from a user's own VolumeSnapshot, which has no store and no manifest. */
 async function findData(context: Context, name: string): Promise<Sought> {
   const { cluster, kube, namespace, observed } = context;
   const snapshot = await findSnapshot(kube, namespace, name);
@@ -125,10 +128,7 @@ async function findFilling(context: Context, wanted: RestoreSource): Promise<Sou
   };
 }
 
-/**
- * A manifest that is applied again brings the backup of then, and whoever looks for the newest rows must find
- * out why.
- */
+/** Reapplying an old manifest restores an old backup. This warning explains why recent rows are missing. */
 async function passedOver(
   { kube, name, namespace }: Context,
   restore: RestoreSource,
@@ -148,7 +148,10 @@ async function passedOver(
   return `${name} begins with ${what}; newer is ${newer}. To begin with that one, delete ${name} with its volumes, and name it in spec.bootstrap.restore.`;
 }
 
-/** In MySQL, of this cluster's MySQLUsers: they get the passwords of now. */
+/**
+ * Lists the account names of this cluster's MySQLUsers. Those accounts get their current passwords after the
+ * restore.
+ */
 async function declaredNames({ kube, name, namespace }: Context): Promise<readonly string[]> {
   const query = {
     apiVersion: API_VERSION,
@@ -159,7 +162,7 @@ async function declaredNames({ kube, name, namespace }: Context): Promise<readon
   return (await kube.list<MySQLUser & KubeObject>(query)).map(accountName);
 }
 
-/** What was restored, by time and by GTID, and whom it lets in. */
+/** Describes the restored point in time, its GTID set and the unmanaged accounts that can log in. */
 function outcomeOf(
   { path, gtids, restoredTo, endedAt, accounts: all = [] }: GoodResult,
   {

@@ -1,7 +1,10 @@
-/** Options of a cluster that decide what its SQL makes: the Job that runs it has them, too. Pure. */
+/**
+ * Selects the MySQL options that affect what SQL statements create. A bootstrap Job must use the cluster's
+ * values. Pure.
+ */
 import type { Options } from "../../api/plan/effectiveOptions";
 
-/** Those of its memory, its disks and its replicas are the instances' alone. */
+/** Memory, I/O and replication options are omitted, because they apply only to instances. */
 const OF_SQL = new RegExp(
   `^(${[
     "lower_case_table_names",
@@ -13,7 +16,7 @@ const OF_SQL = new RegExp(
     "restrict_fk_on_non_standard_key",
     "(ft_min|ft_max)_word_len|ngram_token_size",
     "auto_increment_(increment|offset)",
-    // In a grant a database's name is a pattern, or not.
+    // Determines whether a database name in a grant is a pattern.
     "partial_revokes",
   ].join("|")})$`,
 );

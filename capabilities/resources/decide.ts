@@ -1,23 +1,23 @@
 /**
- * The next step of a resize in place: to grow, first the container, then the buffer pool; to shrink, first
- * the pool, and its container only when mysqld has given the memory back: the kernel would kill it. Each step
- * has its time; then the pod is restarted as for any other change. Pure.
+ * Decides the next step of an in-place pod resize. To grow, the container is resized before the buffer pool.
+ * To shrink, the container is resized only after mysqld has released the memory, because the kernel would
+ * otherwise kill it. If a step times out, the pod is restarted as for any other change. Pure.
  */
 import { memoryIn } from "../../api/plan/resize";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { ObservedInstance } from "../cluster/instance";
 import type { Sizing } from "../cluster/sizing";
 
-/** For a node to give what it has: the kubelet takes seconds. */
+/** The kubelet normally applies a resize within seconds. */
 const GIVEN_MS = 120_000;
-/** For mysqld to empty pages of a large buffer pool. */
+/** Allows mysqld to evict pages from a large buffer pool. */
 const POOL_MS = 900_000;
-/** Share of the new limit that may be in use when it comes into force. */
+/** The fraction of the new limit that may be in use when the limit takes effect. */
 const ROOM = 0.9;
 
 export type ResizeStep =
   | { readonly do: "nothing" }
-  /** It is noted when it began. */
+  /** Record the start time. */
   | { readonly do: "begin" }
   | { readonly do: "wait"; readonly waitsFor: string }
   | { readonly do: "ask" }
@@ -49,12 +49,14 @@ const isLess = ({ has, to }: Sizing): boolean => (memoryIn(to) ?? 0) < (memoryIn
 
 const NEVER = "never";
 
-/** What it waits for until the container may have less; undefined = nothing. */
+/**
+ * Returns what to wait for before the container's memory can be reduced, or undefined if that is safe now.
+ */
 function holdsMemory(name: string, member: MemberStatus | undefined, { to }: Sizing): string | undefined {
   if (member === undefined) return `${name} to answer`;
   if (member.options?.pending === true) return `${name} to shrink its buffer pool`;
   const limit = to.limits?.["memory"];
-  // A request is no limit: nobody is killed for it.
+  // Exceeding a request does not get a process killed. Only a limit does.
   if (limit === undefined) return undefined;
   const { mysqldBytes, rssBytes } = member;
   if (mysqldBytes === undefined) return member.mysqld === "running" ? NEVER : `${name} to run`;

@@ -1,4 +1,4 @@
-/** Gives running pods the CPU and memory of the spec, where Kubernetes can do that in place. */
+/** Applies the spec's CPU and memory to running pods, where Kubernetes can resize them in place. */
 import { ANNOTATION } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
 import { planOf, stepOf } from "../../api/plan/plan";
@@ -13,10 +13,10 @@ import type { Observed } from "../run/observed";
 import { statesOf } from "../run/restarts";
 import { decideResize } from "./decide";
 
-/** Of a reason: it becomes part of others' sentences. */
+/** A failure reason is embedded in other messages, so it is kept short. */
 const WHY_MAX = 300;
 
-/** Comes before the rollout: that restarts those for whom there is no other way. */
+/** Runs before the rollout, which restarts the pods that cannot be resized in place. */
 export async function reconcileResizes(context: Context): Promise<Partial<Observed>> {
   const { all } = context.members;
   const done = all.filter(({ sizing }) => sizing !== undefined && isDone(sizing));
@@ -26,7 +26,7 @@ export async function reconcileResizes(context: Context): Promise<Partial<Observ
   return resizes.length === 0 ? {} : { resizes };
 }
 
-/** By the plan that admission prints. */
+/** Uses the same plan that admission prints. */
 function dueOf(all: readonly ObservedInstance[]): readonly ObservedInstance[] {
   const steps = planOf(statesOf(all));
   return named(stepOf(steps, "resize")?.members.map(({ name }) => name) ?? [], all);
@@ -53,7 +53,7 @@ async function advance(context: Context, instance: ObservedInstance): Promise<Fo
   }
 }
 
-/** @returns what it waits for then. @throws when nobody answers */
+/** Returns what the resize waits for next. Throws if the API server is unavailable or reports a conflict. */
 async function ask(context: Context, instance: ObservedInstance): Promise<string> {
   const { name, sizing } = instance;
   const pod = { apiVersion: "v1", kind: "Pod", namespace: context.namespace, name: names.pod(name) };
@@ -65,7 +65,7 @@ async function ask(context: Context, instance: ObservedInstance): Promise<string
     await note(context, instance, { failed: why.slice(0, WHY_MAX) });
     return `a restart: ${why}`;
   }
-  // From now on the node has its time.
+  // The node's timeout starts now.
   await note(context, instance);
   return "its node to give it";
 }

@@ -1,4 +1,4 @@
-/** CPU and memory of running pods. */
+/** Resizes the CPU and memory of running pods in place. */
 import { GOOD } from "../../api/kinds/conditions";
 import type { Reconciler } from "../run/reconciler";
 import { BUSY_MS } from "../run/pace";

@@ -8,7 +8,7 @@ const sized = (memory: string): MySQLClusterSpec => ({
 });
 const MEMORY = "innodb_buffer_pool_size";
 
-/** With a kubelet that gives what it is asked for, or says why not. */
+/** Simulates a kubelet that applies each resize, or reports `refusal` if that is set. */
 class Sized extends PlayedCluster {
   refusal: { readonly reason: string; readonly message: string } | undefined;
 
@@ -49,7 +49,7 @@ async function started(memory: string): Promise<Sized> {
   return played;
 }
 
-test("more memory: the containers, then the buffer pools; no pod is restarted, then or later", async () => {
+test("adds memory to the containers and then the buffer pools without restarting any pod", async () => {
   const played = await started("1Gi");
   expect(played.pool("shop-0")).toBe(512);
   played.change(sized("2Gi"));
@@ -58,7 +58,7 @@ test("more memory: the containers, then the buffer pools; no pod is restarted, t
   await played.runs(5);
   expect(played.calls("resize")).toHaveLength(3);
   expect(played.pool("shop-0")).toBe(1024);
-  // Back to what the pods were made with, and to what they bear the revision of.
+  // Return to the size with which the pods were created, and which their revision still names.
   played.change(sized("1Gi"));
   await played.runs(6);
   expect(played.calls("resize")).toHaveLength(6);
@@ -67,7 +67,7 @@ test("more memory: the containers, then the buffer pools; no pod is restarted, t
   expect(played.deleted("Pod")).toEqual([]);
 });
 
-test("less memory: the limit waits until mysqld has given it back", async () => {
+test("lowers the memory limit only after mysqld has released the memory", async () => {
   const played = await started("4Gi");
   played.change(sized("2Gi"));
   await played.runs(4, 3 * 2 ** 30);
@@ -79,7 +79,7 @@ test("less memory: the limit waits until mysqld has given it back", async () => 
   expect(played.deleted("Pod")).toEqual([]);
 });
 
-test("a node that cannot give it: that pod is restarted, and all is told", async () => {
+test("restarts a pod that its node cannot resize, and reports why", async () => {
   const played = await started("1Gi");
   played.change(sized("2Gi"));
   played.refusal = { reason: "Infeasible", message: "Node didn't have enough capacity" };
@@ -88,7 +88,7 @@ test("a node that cannot give it: that pod is restarted, and all is told", async
   expect(played.events("Restarted")[0]).toContain("Infeasible: Node didn't have enough capacity");
 });
 
-test("an API server that refuses it: restarts, and it is not asked again", async () => {
+test("restarts pods when the API server rejects the resize, and does not request it again", async () => {
   const played = await started("1Gi");
   VOTERS.forEach((name) => played.kube.refused.add(`resize Pod retail/${name}-0`));
   played.change(sized("2Gi"));
@@ -98,7 +98,7 @@ test("an API server that refuses it: restarts, and it is not asked again", async
   expect(played.calls("resize")).toHaveLength(3);
 });
 
-test("what somebody else gives a pod later is his: a VerticalPodAutoscaler is not fought", async () => {
+test("does not revert a later resize by another controller, such as a VerticalPodAutoscaler", async () => {
   const played = await started("1Gi");
   played.change(sized("2Gi"));
   await played.runs(6);

@@ -1,6 +1,6 @@
 /**
- * How long nobody can write when every volume is full and the cluster is paused: a clock is played, with the
- * sweep, the storage, the nodes and the agents' figures, each as slow as it is.
+ * Measures the write outage when every volume of a paused cluster is full. The simulation models the delays
+ * of the sweep, the storage driver, the kubelets and the agents' disk measurements.
  */
 import { expect, test } from "vitest";
 import type { KubeObject, Pod } from "../../kube/objects";
@@ -10,9 +10,9 @@ import type { Claim } from "./volume";
 
 const GI = 2 ** 30;
 const SWEEP_S = 30;
-/** A node looks at a pod's volumes by itself. */
+/** The interval at which the kubelet syncs an unchanged pod's volumes. */
 const NODE_S = 75;
-/** The agents' figures are so old. */
+/** The interval at which the agents measure disk usage. */
 const FIGURES_S = 10;
 const STORAGE_S = 2;
 
@@ -32,7 +32,7 @@ class FullCluster extends PlayedCluster {
   private bytesOf = (claim: Claim): number =>
     Number.parseInt(String(claim.status?.capacity?.["storage"]), 10) * GI;
 
-  /** The agents look at their file systems: 10 GiB are in use. */
+  /** The agents measure their file systems, where 10 GiB is in use. */
   private measure(): void {
     for (const claim of this.claims()) {
       const name = VOTERS.find((one) => claim.metadata.name.includes(one)) ?? "";
@@ -43,7 +43,7 @@ class FullCluster extends PlayedCluster {
     }
   }
 
-  /** The storage enlarges the disk, and leaves the file system to the node. */
+  /** The storage driver expands the disk and leaves the file system to the node. */
   private store(): void {
     for (const claim of this.claims()) {
       const [asked, has] = [
@@ -56,7 +56,7 @@ class FullCluster extends PlayedCluster {
       if (this.seconds < since + STORAGE_S) continue;
       const conditions = [{ type: "FileSystemResizePending", status: "True" }];
       this.kube.put({ ...claim, status: { ...claim.status, conditions } } as KubeObject);
-      this.nextLook = this.seconds + 1; // A watch tells it.
+      this.nextLook = this.seconds + 1; // The watch triggers a reconcile.
     }
   }
 
@@ -73,7 +73,7 @@ class FullCluster extends PlayedCluster {
     }
   }
 
-  /** @returns seconds until every volume has room, from when they are full and nobody has seen it */
+  /** Returns the seconds from the volumes filling up, unnoticed, until all of them have free space. */
   async untilRoom(): Promise<number> {
     this.nextLook = secondsAfter(await this.run());
     while (this.claims().some((claim) => this.bytesOf(claim) <= 10 * GI)) {
@@ -89,7 +89,7 @@ class FullCluster extends PlayedCluster {
   }
 }
 
-test("all volumes are full and the cluster is paused: it takes one look, and no node's patience", async () => {
+test("expands the full volumes of a paused cluster without waiting for the kubelet's periodic sync", async () => {
   const w = new FullCluster();
   const storage = { size: "10Gi", autoGrow: { max: "100Gi" } };
   await w.ready({ storage });
@@ -99,7 +99,7 @@ test("all volumes are full and the cluster is paused: it takes one look, and no 
   expect(notes).toEqual(VOTERS.map((name) => `data-${name}-0=13Gi`));
 });
 
-test("a paused cluster whose volumes do not grow by themselves is left to the sweep", async () => {
+test("does not poll a paused cluster without autoGrow", async () => {
   const w = new FullCluster();
   await w.ready();
   w.change({ paused: true });

@@ -1,4 +1,4 @@
-/** What a person reads of volumes that grow: how far all are, and what each waits for. Pure. */
+/** Builds the status, conditions and events that report volume changes. Pure. */
 import type { ClusterEvent } from "../../api/kinds/events";
 import { names } from "../../api/kinds/names";
 import { canonicalQuantity, formatQuantity, parseQuantity } from "../../api/kinds/quantity";
@@ -9,10 +9,10 @@ import { rfc3339 } from "../../kube/time";
 
 type Shown = NonNullable<Status["volumes"]>[number];
 
-/** Online growth takes seconds to minutes; where nothing has happened by then, somebody has to look. */
+/** Online expansion takes seconds to minutes. One that takes longer needs attention. */
 const PATIENCE_MS = 600_000;
 
-/** status.volumes; what nobody knows now stays as the previous status has it. */
+/** Builds status.volumes. Keeps the previous value if the volumes were not observed. */
 export function volumesShown(facts: Facts): readonly Shown[] | undefined {
   const { observed, cluster } = facts;
   return observed.volumes?.map((state) => shownOf(state, facts)) ?? cluster.status?.volumes;
@@ -28,25 +28,24 @@ function shownOf(state: VolumeState, facts: Facts): Shown {
   return { name, instance, ...size, waitsFor: waitsFor.slice(0, 512), since: rfc3339(sinceOf(state, facts)) };
 }
 
-/** Since when it has waited for this size. */
+/** Returns when the volume started waiting for its current desired size. */
 function sinceOf({ name, wantedBytes }: VolumeState, { cluster, now }: Facts): Date {
   const before = cluster.status?.volumes?.find((one) => one.name === name);
   const isSame = before?.wanted === canonicalQuantity(wantedBytes);
   return isSame && before?.since !== undefined ? new Date(before.since) : now;
 }
 
-/** Its instance gets another one in its place. */
 export const isReplaced = ({ movesTo, shrinks }: VolumeState): boolean =>
   movesTo !== undefined || shrinks === true;
 
-/** It does not get the size that is wanted unless somebody helps. */
+/** Returns whether the volume will not reach its desired size without user action. */
 export function isOverdue(state: VolumeState, facts: Facts): boolean {
-  // An exchange takes as long as all copies do, and says what it waits for.
+  // A replacement takes as long as all the clones do, and reports its own waits.
   if (state.waitsFor === undefined || isReplaced(state)) return false;
   return state.isStuck === true || facts.now.getTime() - sinceOf(state, facts).getTime() >= PATIENCE_MS;
 }
 
-/** What is to become of it, and what that waits for. */
+/** Describes a volume's pending change and what it is waiting for. */
 export function sentenceOf(state: VolumeState): string {
   const { instance, extra, hasBytes, wantedBytes, movesTo, waitsFor = "" } = state;
   const which = extra === undefined ? "The volume" : `Volume ${extra}`;
@@ -56,7 +55,7 @@ export function sentenceOf(state: VolumeState): string {
   return `${what}: waits for ${waitsFor}.`;
 }
 
-/** Reconciling, while some grow: how many have, and what the rest waits for. */
+/** Builds the Reconciling condition while volumes are being expanded or replaced. */
 export function growing({ observed, initialised }: Facts): readonly Finding[] {
   const { volumes = [], exchanged = [] } = observed;
   const open = volumes.filter(({ waitsFor }) => waitsFor !== undefined);
@@ -71,7 +70,7 @@ export function growthEvents({ before, after }: Change): ClusterEvent[] {
   return [...fillingEvents({ before, after }), ...grownEvents(before?.volumes, after.volumes)];
 }
 
-/** Once when it begins, once more when it is worse. */
+/** Emits an event when a volume starts filling up, and another when that gets worse. */
 function fillingEvents({ before, after }: Pick<Change, "before" | "after">): ClusterEvent[] {
   const [was, is] = [conditionIn(before, "StorageHealthy"), conditionIn(after, "StorageHealthy")];
   if (is?.status !== "False" || is.reason === "Deleted") return [];
@@ -80,7 +79,7 @@ function fillingEvents({ before, after }: Pick<Change, "before" | "after">): Clu
     : [{ reason: "DiskFilling", message: is.message }];
 }
 
-/** By what each had before: a person who enlarges one by hand reads it, too. */
+/** Compares capacities, so that a manual expansion is reported too. */
 function grownEvents(before: readonly Shown[] = [], after: readonly Shown[] = []): ClusterEvent[] {
   return after.flatMap(({ name, instance, has }): ClusterEvent[] => {
     const which = name === names.dataVolume(instance) ? `The volume of ${instance}` : `Volume ${name}`;

@@ -1,6 +1,7 @@
 /**
- * When the data of a cluster are exchanged, and what is done when that does not go well. Nobody may lead
- * meanwhile: with the data of before another member would take writes that are lost a moment later. Pure.
+ * Decides when to swap a cluster's data and how to handle failures. The cluster is closed during the swap,
+ * which means that it has no primary: a member with the old data would accept writes that are about to be
+ * lost. Pure.
  */
 import { saysWhetherClosed } from "../../../api/wire/earlierReleases";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
@@ -11,57 +12,57 @@ import type { Members } from "../../cluster/members/members";
 
 export interface Situation {
   readonly restore: MySQLRestore;
-  /** Of the cluster as it is now. */
+  /** The cluster's current ID. */
   readonly clusterId: string;
   readonly instances: readonly ObservedInstance[];
   readonly members: Members;
-  /** What goes first, as the end of a sentence "waits for". */
+  /** A `waitsFor` phrase for an activity that must finish first. */
   readonly busy?: string;
   readonly now: Date;
 }
 
-/** `why`, `waitsFor`: ends of sentences. */
+/** `why` is a complete clause without a full stop. */
 export type SwapStep =
   | { readonly do: "wait"; readonly waitsFor: string }
-  /** The data that are set aside must be all that was committed: so their member leads last. */
+  /** Switch over to the restoring member, so that the data it sets aside contains every commit. */
   | { readonly do: "transfer"; readonly from: string }
-  /** Nobody may lead from now on. */
+  /** Allow no primary from now on. */
   | { readonly do: "close" }
   | { readonly do: "order" }
-  /** The cluster goes on as it was, and it is tried again later. */
+  /** Resume with the current data and retry later. */
   | { readonly do: "reopen"; readonly why: string }
-  /** The restored data do not serve: those of before come back. */
+  /** Swap the pre-restore data back in, because the member cannot serve the restored data. */
   | { readonly do: "takeBack"; readonly why: string }
-  /** The cluster serves with the other data. */
+  /** The cluster is serving the swapped data. */
   | { readonly do: "finish" };
 
-/** Clients wait meanwhile. */
+/** Kept short because clients are blocked meanwhile. */
 const CLOSE_MAX_MS = 30_000;
-/** Between two tries. */
 const PAUSE_MS = 60_000;
-/** A member that is silent for so long after the order may be lost, which only a person knows. */
+/**
+ * A member that is unresponsive for this long after the swap request may be lost. Only the user can confirm
+ * that.
+ */
 export const LOST_MS = 300_000;
-/** For crash recovery and an election; after that nobody serves for no reason that would pass. */
+/** Allows for crash recovery and an election. A longer outage is not transient. */
 const OPEN_MAX_MS = 600_000;
 
-/**
- * Which data are taken: those of before, when the restore is taken back by a person, or because it failed.
- */
+/** Returns "former", the pre-restore data, if the user reverted the restore or it failed. */
 export const takes = ({ spec, status }: MySQLRestore): "prepared" | "former" =>
   spec.conclude === "revert" || status?.swap?.failure !== undefined ? "former" : "prepared";
 
-/** Whether all members are to know that nobody may lead. */
+/** Returns whether the members must be told that none of them may become the primary. */
 export const isClosed = ({ status }: MySQLRestore, clusterId: string): boolean =>
   status?.phase === "Swapping" && status.swap?.clusterId !== clusterId;
 
 /**
- * Whether the order may have arrived: then nobody may lead until its member has said so, whatever else is
- * wanted.
+ * Returns whether the swap request may have arrived. The cluster must then stay closed until the member
+ * confirms the swap, even if the restore is deleted.
  */
 export const isOrdered = (restore: MySQLRestore, clusterId: string): boolean =>
   isClosed(restore, clusterId) && restore.status?.swap?.orderedTime !== undefined;
 
-/** Before the cluster is closed: everybody serves and answers, so that it is closed for seconds. */
+/** Closes the cluster only when every electable member responds, so that the downtime lasts only seconds. */
 export function beforeSwap(situation: Situation): SwapStep {
   const { restore, members, busy, now } = situation;
   const { leader, electable } = members;
@@ -80,7 +81,7 @@ export function beforeSwap(situation: Situation): SwapStep {
   return leader.name === instance ? { do: "close" } : { do: "transfer", from: leader.name };
 }
 
-/** While it is closed, until the cluster serves with the other data. */
+/** Applies from when the cluster is closed until it serves the swapped data. */
 export function duringSwap(situation: Situation): SwapStep {
   const { restore, clusterId, instances, members } = situation;
   const { instance = "", swap = {} } = restore.status ?? {};
@@ -91,11 +92,11 @@ export function duringSwap(situation: Situation): SwapStep {
       : wait(`${instance} to open: ${own?.phase ?? "it does not answer"}`);
   if (own && own.clusterId === swap.clusterId) return opening(situation, own);
   if (swap.orderedTime === undefined) return closing(situation);
-  // It may have heard the order, or not: until it says so nobody else may lead.
+  // The member may have received the request, so no other member may become the primary until it responds.
   return own ? { do: "order" } : wait(silence(situation, instance));
 }
 
-/** It is away for a moment in any case. */
+/** The member is always briefly unavailable during a swap, so the remedy appears only after a timeout. */
 function silence({ restore, now }: Situation, instance: string): string {
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.orderedTime ?? "");
   const what = `${instance} to answer, which was told to exchange its data`;
@@ -108,16 +109,16 @@ function closing({ restore, members, clusterId, now }: Situation): SwapStep {
   if (open.length === 0) return { do: "order" };
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.closedTime ?? "");
   const why = `${namesOf(open)} did not close within ${CLOSE_MAX_MS / 1_000} s`;
-  // One that has exchanged its data already is of another cluster: there is no way back but the exchange.
+  // A member that has already swapped its data has a new cluster ID, so only another swap can undo that.
   const canReopen = restore.status?.swap?.failure === undefined;
   return canReopen && sinceMs > CLOSE_MAX_MS ? { do: "reopen", why } : wait(`${namesOf(open)} to close`);
 }
 
-/** One that is of another cluster since a first exchange leads nobody else. */
+/** A member with a different cluster ID, from an earlier swap, cannot become the others' primary. */
 const knowsIt = (member: MemberStatus | undefined, clusterId: string): boolean =>
   member !== undefined && !leads(member) && (member.closed === true || member.clusterId !== clusterId);
 
-/** It has the other data, and is the only member of the new cluster. */
+/** The member has swapped its data and is the only member of the new cluster. */
 function opening({ restore, now }: Situation, { name, phase, cause }: MemberStatus): SwapStep {
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.orderedTime ?? "");
   if (takes(restore) === "former" || sinceMs < OPEN_MAX_MS) return wait(`${name} to open: ${phase}`);

@@ -1,7 +1,6 @@
 /**
- * Whatever a restore or the first data of a new cluster wait for, the object of the person who must act says
- * so: which thing, in words that one can act on, half a minute later at the latest, and nowhere that nothing
- * has gone wrong.
+ * A blocked restore or bootstrap must report an actionable cause on the user's own object within 30 seconds,
+ * and no condition may claim that there are no errors.
  */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
@@ -16,7 +15,7 @@ beforeEach(() => {
   w = new PlayedRestores();
 });
 
-/** What Kubernetes says of the Job or of its pod. */
+/** What Kubernetes reports about the Job or its pod. */
 interface Said {
   readonly of: "Job" | "Pod";
   readonly reason: string;
@@ -77,7 +76,6 @@ const HINDRANCES: readonly (readonly [string, Said, RegExp])[] = [
   ],
 ];
 
-/** Kubernetes' part. */
 function kubernetes({ of, reason, message, status = {} }: Said): void {
   const [job] = w.jobs();
   if (!job) throw new Error("there is no Job");
@@ -115,7 +113,7 @@ describe("a MySQLRestore", () => {
   const saidOf = (name: string): string[] =>
     (w.stored(name).status?.conditions ?? []).map(({ message }) => message);
 
-  test.each(HINDRANCES)("%s", async (_, said, words) => {
+  test.each(HINDRANCES)("reports %s", async (_, said, words) => {
     w.restore("back");
     await w.run();
     await w.run();
@@ -134,13 +132,13 @@ describe("a MySQLRestore", () => {
       { store: undefined, path: undefined, backup: "nightly" },
       /^Waits for MySQLBackup nightly, which does not exist\.$/,
     ],
-  ])("%s", async (_, spec, words) => {
+  ])("reports %s", async (_, spec, words) => {
     w.restore("back", spec);
     await w.run();
     expect(saidOf("back")).toEqual([expect.stringMatching(words), expect.stringMatching(words)]);
   });
 
-  test("Kubernetes takes no Job", async () => {
+  test("reports a rejected Job", async () => {
     refusesJobs();
     w.restore("back");
     await w.run();
@@ -149,7 +147,7 @@ describe("a MySQLRestore", () => {
     expect(saidOf("back")).toEqual([expect.stringMatching(words), expect.stringMatching(words)]);
   });
 
-  test("a store on a volume of a node without a member: it has failed at once, and says where what is", async () => {
+  test("fails immediately when the store's volume is on a node without a member", async () => {
     const disk = {
       apiVersion: "v1",
       kind: "PersistentVolumeClaim",
@@ -183,22 +181,25 @@ describe("a new cluster", () => {
   };
   const stalled = () => w.condition("Stalled");
 
-  test.each(HINDRANCES)("from a backup, or from SQL: %s", async (_, said, words) => {
-    for (const [spec, reason] of [
-      [restored, "RestoreFailed"],
-      [ofSql, "InitFailed"],
-    ] as const) {
-      w = new PlayedRestores();
-      await create(spec);
-      kubernetes(said);
-      w.nowMs += 10_000;
-      await w.run();
-      expect(w.condition("Reconciling").message).toMatch(words);
-      expect(stalled()).toMatchObject({ status: "True", reason, message: expect.stringMatching(words) });
-    }
-  });
+  test.each(HINDRANCES)(
+    "reports %s while bootstrapping from a backup or from SQL",
+    async (_, said, words) => {
+      for (const [spec, reason] of [
+        [restored, "RestoreFailed"],
+        [ofSql, "InitFailed"],
+      ] as const) {
+        w = new PlayedRestores();
+        await create(spec);
+        kubernetes(said);
+        w.nowMs += 10_000;
+        await w.run();
+        expect(w.condition("Reconciling").message).toMatch(words);
+        expect(stalled()).toMatchObject({ status: "True", reason, message: expect.stringMatching(words) });
+      }
+    },
+  );
 
-  test("Kubernetes takes no Job", async () => {
+  test("reports a rejected Job", async () => {
     refusesJobs();
     await create(restored);
     const message = expect.stringMatching(
@@ -219,7 +220,7 @@ describe("a new cluster", () => {
       { bootstrap: { init: { sqlFrom: [{ secret: "accounts" }] } } },
       /^Waits for Secret accounts, which does not exist\./,
     ],
-  ])("%s that is not there: a minute later nothing goes on by itself", async (_, spec, words) => {
+  ])("is stalled when %s is still missing after a minute", async (_, spec, words) => {
     await create(spec);
     expect(stalled().status).toBe("False");
     w.nowMs += 61_000;
