@@ -23,8 +23,8 @@ export async function findClone(context: Context): Promise<Sought> {
   if (context.cluster.spec.replicaOf === undefined) await context.applier.all([accessSecret(context, site)]);
   return {
     ...{ command: "clone", ...cloning, place: { place: {} }, mark: `cluster ${site.name}` },
-    doing: `Copies the data of ${site.name}`,
-    failed: "The first copy failed",
+    doing: `Cloning cluster ${site.name}`,
+    failed: "The initial clone failed",
     ...repeated(context),
   };
 }

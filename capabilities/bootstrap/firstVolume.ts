@@ -35,14 +35,17 @@ export interface Filling extends VolumeFilling {
 }
 
 /** A wait with the reason BackupInProgress ends without user action, so it never stalls the cluster. */
-export type Sought = Filling | { readonly waitsFor: string } | { readonly failure: string };
+export type Sought =
+  | Filling
+  | { readonly waitsFor: string; readonly reason?: "BackupInProgress" }
+  | { readonly failure: string };
 
 type FirstVolumeFacts = Partial<Observed>;
 /** A finished Job is deleted after an hour (jobs.ts), and then a new one is created. */
 function wayOut(job: string, { isSeen, isRepeated }: Filling): string {
-  if (isSeen === true) return "Correct it: it is tried again within a minute.";
+  if (isSeen === true) return "Correct the SQL or the spec, and the Job will be retried within a minute.";
   const when = isRepeated === true ? `within ${REPEAT_MS / 60_000} minutes` : "after an hour";
-  return `It is tried again ${when}, and at once when the spec changes or Job ${job} is deleted.`;
+  return `Retrying ${when}. To retry immediately, change the spec or delete Job ${job}.`;
 }
 
 const REPEAT_MS = 300_000;
@@ -65,24 +68,26 @@ export async function fillFirstVolume(
   if (volume === "filled")
     return { ...restoredIn(claim?.metadata.annotations?.[ANNOTATION.restoredData]), bootstrapResult: {} };
   if (volume === "foreign") {
-    const what = `Volume ${ref.name} is there already, and nothing is restored over it.`;
+    const what = `Volume ${ref.name} already exists and will not be overwritten.`;
     return failing(`${what} Delete it, or choose another name for the cluster.`);
   }
   const filling = await find();
   if ("failure" in filling) return failing(filling.failure);
-  if ("waitsFor" in filling) return waiting(context, filling.waitsFor);
+  if ("waitsFor" in filling) return waiting(context, filling);
   if (volume === "none") await warn(context, filling);
   return fill(context, filling, { instance, purpose });
 }
 
 /** Objects can be applied in any order, so a missing one does not stall the cluster immediately. */
 const PATIENCE_MS = 60_000;
-const PASSES = /^MySQLBackup \S+ to succeed$/;
 
-function waiting({ cluster, now }: Context, waitsFor: string): FirstVolumeFacts {
+function waiting(
+  { cluster, now }: Context,
+  { waitsFor, reason }: Extract<Sought, { waitsFor: string }>,
+): FirstVolumeFacts {
   const message = `Waits for ${waitsFor}.`;
   const sinceMs = Date.parse(cluster.metadata.creationTimestamp ?? "");
-  const isStuck = now.getTime() - sinceMs > PATIENCE_MS && !PASSES.test(waitsFor);
+  const isStuck = now.getTime() - sinceMs > PATIENCE_MS && reason !== "BackupInProgress";
   return { restoring: { message }, ...(isStuck && { firstDataWait: message }) };
 }
 
@@ -92,7 +97,7 @@ export async function halfFilled(context: Context): Promise<FirstVolumeFacts> {
   if (volumeOf(await context.kube.get<KubeObject>(ref)) !== "begun") return {};
   const { name } = context;
   return failing(
-    `Volume ${ref.name} has half of a backup, and spec.bootstrap.restore is gone. Put it back, or delete ${name} and the volume.`,
+    `Volume ${ref.name} contains an incomplete restore, but spec.bootstrap.restore was removed. Add the field again, or delete cluster ${name} and the volume.`,
   );
 }
 
@@ -123,9 +128,10 @@ async function fill(
     return { restoring: { message: way.message }, ...(way.isHindered && { firstDataWait: way.message }) };
   const error = `${filling.failed}: ${way.why}`.slice(0, ERROR_LENGTH_MAX);
   const bootstrapResult = { error };
-  if (way.version === version) return { ...failing(`${error} ${wayOut(way.job, filling)}`), bootstrapResult };
+  if (way.version === version)
+    return { ...failing(`${ensureFullStop(error)} ${wayOut(way.job, filling)}`), bootstrapResult };
   await removeJob(kube, jobOf(context, target));
-  return { restoring: { message: "Tries again." }, bootstrapResult };
+  return { restoring: { message: "Retrying the bootstrap Job." }, bootstrapResult };
 }
 
 /**
@@ -135,7 +141,7 @@ async function fill(
 function withoutJob({ doing }: Filling, error: unknown): Awaited<ReturnType<typeof fillVolume>> {
   const why = jobRefusal(error);
   if (why === undefined) throw error;
-  return { is: "under way", message: `${doing}: waits for ${why}.`, isHindered: true };
+  return { is: "under way", message: `${doing}: waiting for ${why}.`, isHindered: true };
 }
 
 /** Recovers `status.restored` when the first primary opened before the controller could write it. */
@@ -162,7 +168,8 @@ export function bootstrapConditions(facts: Facts): readonly Finding[] {
   const { restoring, firstDataWait } = facts.observed;
   const reason = beginsWithSql(spec) || beginsOutside(spec) ? "InitFailed" : "RestoreFailed";
   if (restoring?.failure !== undefined) return [stuck(reason, restoring.failure)];
-  if (firstDataWait !== undefined) return [stuck(reason, `${firstDataWait} It goes on by itself then.`)];
+  if (firstDataWait !== undefined)
+    return [stuck(reason, `${firstDataWait} The bootstrap continues automatically once this is resolved.`)];
   const error = bootstrapError(facts);
   if (error === undefined) return [];
   return [stuck(reason, restoring ? `A retry is in progress after this error. ${error}` : error)];

@@ -46,7 +46,7 @@ describe("bootstrapping from SQL", () => {
     expectGolden(w.plainJobs(), join(__dirname, "testdata/init.yaml"));
     w.startJobs();
     await w.run();
-    expect(message()).toBe("Runs the SQL of ConfigMap schema, Secret accounts.");
+    expect(message()).toBe("Running SQL from ConfigMap schema, Secret accounts.");
     w.end(JOB, {});
     await w.run();
     expect(w.kube.find(VOLUME)?.metadata.annotations?.["porpoise.dev/restored"]).toBe("sql");

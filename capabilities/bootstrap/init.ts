@@ -62,8 +62,8 @@ async function findCopy(context: Context): Promise<Sought> {
   };
   return {
     ...{ command: "move-in", config, mark: "outside", place: { place: {} }, secrets: found.volumes },
-    doing: `Copies the databases of ${outsideName(source)}`,
-    failed: "The first copy failed",
+    doing: `Copying the databases of ${outsideName(source)}`,
+    failed: "The initial copy failed",
     version: `${cluster.metadata.generation}-${found.version}`,
   };
 }
@@ -93,7 +93,7 @@ async function findFilling(context: Context, wanted: InitSpec): Promise<Sought> 
     ...{ command: "init", config, mark: "sql" },
     place: place ?? { place: {} },
     secrets: found.flatMap(({ mounted }) => mounted ?? []),
-    doing: titles === "" ? `Makes database ${config.database}` : `Runs the SQL of ${titles}`,
+    doing: titles === "" ? `Creating database ${config.database}` : `Running SQL from ${titles}`,
     failed: "spec.bootstrap.init failed",
     version: [cluster.metadata.generation, ...found.map(({ version }) => version)].join("-"),
     ...(found.every(({ mounted }) => mounted) && { isSeen: true }),

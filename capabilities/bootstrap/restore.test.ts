@@ -40,7 +40,7 @@ test("restores a backup by store and path with a Job, and then creates the insta
   w.progress(JOB, { phase: "fetching", bytes: 2 ** 30, totalBytes: 4 * 2 ** 30, bytesPerSecond: 2 ** 24 });
   await w.run();
   expect(w.condition("Reconciling").message).toBe(
-    `Restores s3://shop-mysql/prod/${PATH}: fetching, 1Gi of 4Gi, 25%, about 4m left.`,
+    `Restoring s3://shop-mysql/prod/${PATH}: fetching, 1Gi of 4Gi, 25%, about 4m left.`,
   );
   expect(w.sets()).toEqual([]);
   w.end(JOB, GOOD_RESULT);
@@ -64,13 +64,13 @@ test("passes a point-in-time target to the Job and reports the result in an even
   });
   await w.run();
   expect(w.condition("Reconciling").message).toBe(
-    "Restores s3://shop-mysql/prod/5e0c: replaying, 1Gi of 4Gi, 25%, about 4m left.",
+    "Restoring s3://shop-mysql/prod/5e0c: replaying, 1Gi of 4Gi, 25%, about 4m left.",
   );
   const restoredTo = "2026-11-21T09:40:59.123456Z";
   w.end(JOB, { ...GOOD_RESULT, path: PATH, restoredTo });
   await w.run();
   const { gtids = "" } = GOOD_RESULT;
-  const said = `Restored s3://shop-mysql/prod/${PATH} and all that was committed until ${restoredTo}. It holds ${gtids}.`;
+  const said = `Restored s3://shop-mysql/prod/${PATH} and replayed transactions up to ${restoredTo}. Executed GTID set: ${gtids}.`;
   expect(w.events("Succeeded")).toEqual([said]);
   await w.run();
   expect(w.cluster().status?.restored).toEqual({ path: PATH, time: restoredTo, to: restoredTo, gtid: gtids });
@@ -120,7 +120,7 @@ describe("a failed bootstrap restore", () => {
   test("is reported in the Stalled condition and is not retried immediately", async () => {
     expect(w.condition("Stalled")).toMatchObject({ status: "True", reason: "RestoreFailed" });
     expect(w.condition("Stalled").message).toMatch(
-      /^The restore failed: No backup at this path\. It is tried again/,
+      /^The restore failed: No backup at this path\. Retrying after an hour/,
     );
     expect(w.cluster().status?.phase).toBe("Failed");
     await w.run();
@@ -175,7 +175,7 @@ describe("bootstrapping from a MySQLBackup", () => {
     w.end(JOB, { ...GOOD_RESULT, path: PATH, accounts: ["api@%", "late@10.%", "report@%"] });
     await w.run();
     expect(w.events("Succeeded").join()).toContain(
-      "These accounts open it with their former passwords, and no MySQLUser declares them: late@10.%, report@%.",
+      "Accounts that no MySQLUser manages can still log in with their passwords from the backup: late@10.%, report@%.",
     );
     await w.run();
     expect(w.cluster().status?.restored?.accounts).toEqual(["late@10.%", "report@%"]);
@@ -188,7 +188,7 @@ describe("bootstrapping from a MySQLBackup", () => {
     w.kube.put({ ...w.backup("newest")!, status } as never);
     await create(spec);
     expect(w.events("BackupPassedOver")).toEqual([
-      "shop begins with backup nightly of 2026-11-21T02:35:00Z; newer is newest of 2026-11-30T02:35:00Z. To begin with that one, delete shop with its volumes, and name it in spec.bootstrap.restore.",
+      "shop is being restored from backup nightly from 2026-11-21T02:35:00Z, but a newer backup exists: newest from 2026-11-30T02:35:00Z. To use it, delete shop and its volumes, then recreate the cluster with that backup in spec.bootstrap.restore.",
     ]);
   });
 
@@ -202,8 +202,13 @@ describe("bootstrapping from a MySQLBackup", () => {
   });
 
   test.each([
-    ["that has failed", { phase: "Failed" }, undefined, /has failed: there is nothing to restore/],
-    ["of a cluster elsewhere", STATUS, "platform", /is of a cluster in platform\. Name its store and path\./],
+    ["that has failed", { phase: "Failed" }, undefined, /failed and cannot be restored/],
+    [
+      "of a cluster in another namespace",
+      STATUS,
+      "platform",
+      /belongs to a cluster in namespace platform\. Specify its store and path instead\./,
+    ],
   ])("rejects a backup %s", async (_, status, namespace, says) => {
     backup(status, namespace);
     await create(spec);
@@ -219,7 +224,7 @@ test("creates no instance when spec.bootstrap.restore is removed during the rest
   await w.run();
   expect(w.sets()).toEqual([]);
   expect(w.condition("Stalled").message).toMatch(
-    /^Volume data-shop-0-0 has half of a backup, .* Put it back/,
+    /^Volume data-shop-0-0 contains an incomplete restore, .* Add the field again/,
   );
 });
 
@@ -229,7 +234,7 @@ test("does not restore over an existing volume", async () => {
     metadata: { name: "data-shop-0-0", namespace: "retail" },
   });
   await create(FROM_STORE);
-  expect(w.condition("Stalled").message).toMatch(/^Volume data-shop-0-0 is there already/);
+  expect(w.condition("Stalled").message).toMatch(/^Volume data-shop-0-0 already exists/);
   expect([w.jobs(), w.sets()]).toEqual([[], []]);
 });
 

@@ -90,8 +90,8 @@ async function findData(context: Context, name: string): Promise<Sought> {
   const declared = await declaredNames(context);
   return {
     ...{ command: "adopt", config, place: { place: {} }, secrets: [], mark: path, snapshot },
-    doing: `Opens the data of ${path}`,
-    failed: "spec.storage.dataSource failed",
+    doing: `Restoring ${path}`,
+    failed: "The restore from spec.storage.dataSource failed",
     outcome: (result) => outcomeOf(result, { location: path, backup: undefined, declared }),
     version: String(cluster.metadata.generation),
   };
@@ -103,7 +103,9 @@ async function findFilling(context: Context, wanted: RestoreSource): Promise<Sou
   if (!("path" in source)) return source;
   const { place, path, snapshot } = source;
   if (cluster.spec.replicaOf && source.isPartial)
-    return { failure: `MySQLBackup ${wanted.backup} has some databases alone, and a follower needs all.` };
+    return {
+      failure: `MySQLBackup ${wanted.backup} contains only some databases. A replica cluster needs a backup of all databases.`,
+    };
   const { backup, to, skipGtids } = wanted;
   const location = locationOf(place.place, path);
   const declared = await declaredNames(context);
@@ -119,7 +121,7 @@ async function findFilling(context: Context, wanted: RestoreSource): Promise<Sou
   return {
     ...{ command: "restore", config, place, secrets: keySecret(cluster), mark: path },
     ...(snapshot && { snapshot }),
-    doing: backup === undefined ? `Restores ${location}` : `Restores ${backup} from ${location}`,
+    doing: backup === undefined ? `Restoring ${location}` : `Restoring ${backup} from ${location}`,
     failed: "The restore failed",
     outcome: (result) =>
       outcomeOf(result, { location: locationOf(place.place, result.path), backup, declared }),
@@ -145,7 +147,7 @@ async function passedOver(
   );
   const { what, newer } = firstData({ name, restore, backups: [...(named ? [named] : []), ...lists.flat()] });
   if (newer === undefined) return undefined;
-  return `${name} begins with ${what}; newer is ${newer}. To begin with that one, delete ${name} with its volumes, and name it in spec.bootstrap.restore.`;
+  return `${name} is being restored from ${what}, but a newer backup exists: ${newer}. To use it, delete ${name} and its volumes, then recreate the cluster with that backup in spec.bootstrap.restore.`;
 }
 
 /**
@@ -172,7 +174,7 @@ function outcomeOf(
   }: { readonly location: string; readonly backup: string | undefined; readonly declared: readonly string[] },
 ): NonNullable<ReturnType<NonNullable<Filling["outcome"]>>> {
   const accounts = all.filter((one) => !declared.some((name) => one.startsWith(`${name}@`)));
-  const until = restoredTo === undefined ? "" : ` and all that was committed until ${restoredTo}`;
+  const until = restoredTo === undefined ? "" : ` and replayed transactions up to ${restoredTo}`;
   const restored: NonNullable<Observed["restored"]> = {
     ...(backup !== undefined && { backup }),
     path,
@@ -181,11 +183,11 @@ function outcomeOf(
     ...(gtids !== undefined && { gtid: gtids }),
     ...(accounts.length > 0 && { accounts }),
   };
-  const held = gtids === undefined ? "" : ` It holds ${gtids === "" ? "no transactions" : gtids}.`;
+  const held = gtids === undefined ? "" : ` Executed GTID set: ${gtids === "" ? "empty" : gtids}.`;
   const what = backup === undefined ? location : `${backup} from ${location}`;
   const open =
     accounts.length === 0
       ? ""
-      : ` These accounts open it with their former passwords, and no MySQLUser declares them: ${accounts.join(", ")}.`;
+      : ` Accounts that no MySQLUser manages can still log in with their passwords from the backup: ${accounts.join(", ")}.`;
   return { message: `Restored ${what}${until}.${open}${held}`, note: JSON.stringify(restored) };
 }

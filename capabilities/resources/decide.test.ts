@@ -22,73 +22,76 @@ interface Case {
 }
 
 test.each<Case>([
-  { what: "it is noted first", sizing: more, step: { do: "begin" } },
-  { what: "to grow, the container goes first", sizing: { ...more, note: just }, step: { do: "ask" } },
+  { what: "records the start of a resize first", sizing: more, step: { do: "begin" } },
+  { what: "resizes the container first when growing", sizing: { ...more, note: just }, step: { do: "ask" } },
   {
-    what: "to shrink, the buffer pool goes first",
+    what: "waits for the buffer pool first when shrinking",
     sizing: { ...less, note: just },
     says: { mysqldBytes: GIB, options: { pending: true } },
     step: { do: "wait", waitsFor: "shop-0 to shrink its buffer pool" },
   },
   {
-    what: "and mysqld gives the memory back",
+    what: "waits for mysqld to release memory when shrinking",
     sizing: { ...less, note: just },
     says: { mysqldBytes: 1.9 * GIB },
-    step: { do: "wait", waitsFor: "mysqld of shop-0 to give memory back" },
+    step: { do: "wait", waitsFor: "mysqld on shop-0 to release memory" },
   },
   {
-    what: "then the limit",
+    what: "lowers the limit once mysqld has released memory",
     sizing: { ...less, note: just },
     says: { mysqldBytes: GIB },
     step: { do: "ask" },
   },
   {
-    what: "mysqld keeps it",
+    what: "gives up when mysqld does not release memory within 15 minutes",
     sizing: { ...less, note: noted("2026-11-21T11:50:00Z") },
     says: { mysqldBytes: 3 * GIB },
-    step: { do: "giveUp", why: "waited 15 min for mysqld of shop-0 to give memory back" },
+    step: { do: "giveUp", why: "timed out after 15 minutes waiting for mysqld on shop-0 to release memory" },
   },
   {
-    what: "a missing figure is no reason to act",
+    what: "does not lower the limit while the agent is unresponsive",
     sizing: { ...less, note: just },
     says: null,
-    step: { do: "wait", waitsFor: "shop-0 to answer" },
+    step: { do: "wait", waitsFor: "shop-0 to respond" },
   },
   {
-    what: "an agent that never says it",
+    what: "gives up when the agent does not report memory usage",
     sizing: { ...less, note: just },
-    step: { do: "giveUp", why: "its agent, of an older release, does not say what mysqld holds" },
+    step: {
+      do: "giveUp",
+      why: "the agent is from an older release and does not report mysqld's memory usage",
+    },
   },
   {
-    what: "a request is no limit: nobody is killed for it",
+    what: "lowers a memory request without waiting when there is no limit",
     sizing: { has: { requests: { memory: "4Gi" } }, to: { requests: { memory: "1Gi" } }, note: just },
     says: { mysqldBytes: 3 * GIB },
     step: { do: "ask" },
   },
   {
-    what: "Deferred has its time",
+    what: "waits for a deferred resize",
     sizing: { ...more, note: just, isAsked: true, said: { reason: "Deferred", message: "no room" } },
-    step: { do: "wait", waitsFor: "its node to give it (Deferred: no room)" },
+    step: { do: "wait", waitsFor: "the node to resize the pod (Deferred: no room)" },
   },
   {
-    what: "and no more",
+    what: "gives up on a deferred resize after 2 minutes",
     sizing: {
       ...more,
       note: noted("2026-11-21T12:07:00Z"),
       isAsked: true,
       said: { reason: "Deferred", message: "no room" },
     },
-    step: { do: "giveUp", why: "its node has not given it in 2 min (Deferred: no room)" },
+    step: { do: "giveUp", why: "the node did not resize the pod within 2 minutes (Deferred: no room)" },
   },
   {
-    what: "hung in progress, without a word",
+    what: "gives up after 2 minutes when the node reports nothing",
     sizing: { ...more, note: noted("2026-11-21T12:07:00Z"), isAsked: true },
-    step: { do: "giveUp", why: "its node has not given it in 2 min" },
+    step: { do: "giveUp", why: "the node did not resize the pod within 2 minutes" },
   },
   {
-    what: "Infeasible ends at once",
+    what: "gives up immediately on an infeasible resize",
     sizing: { ...more, note: just, isAsked: true, said: { reason: "Infeasible", message: "too large" } },
-    step: { do: "giveUp", why: "its node cannot give it in place (Infeasible: too large)" },
+    step: { do: "giveUp", why: "the node cannot resize the pod in place (Infeasible: too large)" },
   },
 ])("$what", ({ sizing, says = {}, step }) => {
   const instance = {

@@ -34,15 +34,22 @@ export function decideResize({ name, target, member, pod, sizing }: ObservedInst
   const holder = isLess(sizing) ? holdsMemory(name, member, sizing) : undefined;
   if (holder === undefined) return { do: "ask" };
   if (holder === NEVER)
-    return { do: "giveUp", why: "its agent, of an older release, does not say what mysqld holds" };
-  return sinceMs > POOL_MS ? { do: "giveUp", why: `waited 15 min for ${holder}` } : wait(holder);
+    return {
+      do: "giveUp",
+      why: "the agent is from an older release and does not report mysqld's memory usage",
+    };
+  return sinceMs > POOL_MS
+    ? { do: "giveUp", why: `timed out after 15 minutes waiting for ${holder}` }
+    : wait(holder);
 }
 
 function onceAsked({ said }: Sizing, sinceMs: number): ResizeStep {
   const words = said === undefined ? "" : ` (${said.reason}: ${said.message})`;
-  if (said?.reason === "Infeasible") return { do: "giveUp", why: `its node cannot give it in place${words}` };
-  if (sinceMs > GIVEN_MS) return { do: "giveUp", why: `its node has not given it in 2 min${words}` };
-  return wait(`its node to give it${words}`);
+  if (said?.reason === "Infeasible")
+    return { do: "giveUp", why: `the node cannot resize the pod in place${words}` };
+  if (sinceMs > GIVEN_MS)
+    return { do: "giveUp", why: `the node did not resize the pod within 2 minutes${words}` };
+  return wait(`the node to resize the pod${words}`);
 }
 
 const isLess = ({ has, to }: Sizing): boolean => (memoryIn(to) ?? 0) < (memoryIn(has) ?? 0);
@@ -53,13 +60,13 @@ const NEVER = "never";
  * Returns what to wait for before the container's memory can be reduced, or undefined if that is safe now.
  */
 function holdsMemory(name: string, member: MemberStatus | undefined, { to }: Sizing): string | undefined {
-  if (member === undefined) return `${name} to answer`;
+  if (member === undefined) return `${name} to respond`;
   if (member.options?.pending === true) return `${name} to shrink its buffer pool`;
   const limit = to.limits?.["memory"];
   // Exceeding a request does not get a process killed. Only a limit does.
   if (limit === undefined) return undefined;
   const { mysqldBytes, rssBytes } = member;
-  if (mysqldBytes === undefined) return member.mysqld === "running" ? NEVER : `${name} to run`;
+  if (mysqldBytes === undefined) return member.mysqld === "running" ? NEVER : `mysqld on ${name} to start`;
   const used = mysqldBytes + (rssBytes?.agent ?? 0) + (rssBytes?.supervisor ?? 0);
-  return used <= ROOM * (memoryIn(to) ?? 0) ? undefined : `mysqld of ${name} to give memory back`;
+  return used <= ROOM * (memoryIn(to) ?? 0) ? undefined : `mysqld on ${name} to release memory`;
 }

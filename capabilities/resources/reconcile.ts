@@ -39,12 +39,12 @@ async function advance(context: Context, instance: ObservedInstance): Promise<Fo
   const step = decideResize(instance, context.now);
   switch (step.do) {
     case "nothing":
-      return { name, waitsFor: "its pod" };
+      return { name, waitsFor: `pod ${names.pod(name)} to start` };
     case "wait":
       return { name, waitsFor: step.waitsFor };
     case "begin":
       await note(context, instance);
-      return { name, waitsFor: "its turn" };
+      return { name, waitsFor: "the resize to start" };
     case "giveUp":
       await note(context, instance, { failed: step.why.slice(0, WHY_MAX) });
       return { name, waitsFor: `a restart: ${step.why}` };
@@ -61,13 +61,13 @@ async function ask(context: Context, instance: ObservedInstance): Promise<string
     await context.kube.resize(pod, { name: "mysql", resources: sizing?.to ?? {} });
   } catch (error) {
     if (!(error instanceof KubeError) || isAway(error) || error.status === 409) throw error;
-    const why = `Kubernetes does not do it in place: ${error.reason}`;
+    const why = `Kubernetes rejected the in-place resize: ${error.reason}`;
     await note(context, instance, { failed: why.slice(0, WHY_MAX) });
     return `a restart: ${why}`;
   }
   // The node's timeout starts now.
   await note(context, instance);
-  return "its node to give it";
+  return "the node to resize the pod";
 }
 
 async function note(

@@ -13,7 +13,7 @@ export const podResizeReconciler: Reconciler = {
       kinds: ["Pod"],
       part: "resize",
       verbs: ["patch"],
-      why: "gives them other CPU and memory without a restart",
+      why: "changes a pod's CPU and memory without a restart",
     },
   ],
   only: "running",
@@ -26,7 +26,7 @@ export const podResizeReconciler: Reconciler = {
 };
 
 function underWay({ observed: { resizes = [] } }: Facts): Finding {
-  const each = resizes.map(({ name, waitsFor }) => `${name} waits for ${waitsFor}`).join("; ");
-  const text = `CPU and memory change without a restart: ${each}.`;
+  const each = resizes.map(({ name, waitsFor }) => `${name} is waiting for ${waitsFor}`).join("; ");
+  const text = `Resizing CPU and memory in place: ${each}.`;
   return { ...bad("ConfigApplied", GOOD, text.slice(0, 4_000)), status: "Unknown" };
 }

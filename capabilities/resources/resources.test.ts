@@ -73,7 +73,7 @@ test("lowers the memory limit only after mysqld has released the memory", async 
   await played.runs(4, 3 * 2 ** 30);
   expect(played.pool("shop-0")).toBe(1024);
   expect(played.calls("resize")).toEqual([]);
-  expect(played.condition("ConfigApplied").message).toContain("mysqld of shop-0 to give memory back");
+  expect(played.condition("ConfigApplied").message).toContain("mysqld on shop-0 to release memory");
   await played.runs(4);
   expect(played.calls("resize")).toHaveLength(3);
   expect(played.deleted("Pod")).toEqual([]);

@@ -78,7 +78,7 @@ class FullCluster extends PlayedCluster {
     this.nextLook = secondsAfter(await this.run());
     while (this.claims().some((claim) => this.bytesOf(claim) <= 10 * GI)) {
       this.seconds += 1;
-      if (this.seconds > 300) throw new Error("no room in five minutes");
+      if (this.seconds > 300) throw new Error("the volumes were not expanded within five minutes");
       if (this.seconds % FIGURES_S === 0) this.measure();
       this.store();
       this.node();

@@ -48,11 +48,13 @@ export function isOverdue(state: VolumeState, facts: Facts): boolean {
 /** Describes a volume's pending change and what it is waiting for. */
 export function sentenceOf(state: VolumeState): string {
   const { instance, extra, hasBytes, wantedBytes, movesTo, waitsFor = "" } = state;
-  const which = extra === undefined ? "The volume" : `Volume ${extra}`;
+  const which = extra === undefined ? "the data volume" : `volume ${extra}`;
   const sizes = `from ${formatQuantity(hasBytes)} to ${formatQuantity(wantedBytes)}`;
   const next = movesTo === undefined ? "a smaller volume" : `a volume of StorageClass ${movesTo}`;
-  const what = isReplaced(state) ? `${instance} gets ${next}` : `${which} of ${instance} grows ${sizes}`;
-  return `${what}: waits for ${waitsFor}.`;
+  const what = isReplaced(state)
+    ? `Moving ${instance} to ${next}`
+    : `Expanding ${which} of ${instance} ${sizes}`;
+  return `${what}: waiting for ${waitsFor}.`;
 }
 
 /** Builds the Reconciling condition while volumes are being expanded or replaced. */
@@ -61,7 +63,7 @@ export function growing({ observed, initialised }: Facts): readonly Finding[] {
   const open = volumes.filter(({ waitsFor }) => waitsFor !== undefined);
   if (!initialised || open.length + exchanged.length === 0) return [];
   const all = volumes.length + exchanged.length;
-  const head = `${volumes.length - open.length} of ${all} volumes are as they are wanted.`;
+  const head = `Volumes up to date: ${volumes.length - open.length} of ${all}.`;
   const message = [head, ...open.map(sentenceOf)].join(" ").slice(0, 4_000);
   return [{ ...good("Reconciling", message), reason: "Growing" }];
 }
@@ -85,6 +87,6 @@ function grownEvents(before: readonly Shown[] = [], after: readonly Shown[] = []
     const which = name === names.dataVolume(instance) ? `The volume of ${instance}` : `Volume ${name}`;
     const former = before.find((one) => one.name === name)?.has;
     if (former === undefined || parseQuantity(former) >= parseQuantity(has)) return [];
-    return [{ reason: "VolumeGrown", message: `${which} has grown from ${former} to ${has}.` }];
+    return [{ reason: "VolumeGrown", message: `${which} was expanded from ${former} to ${has}.` }];
   });
 }

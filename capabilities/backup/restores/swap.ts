@@ -70,12 +70,12 @@ export function beforeSwap(situation: Situation): SwapStep {
   if (busy !== undefined) return wait(busy);
   const lastMs = Date.parse(swap?.closedTime ?? "");
   const hasFailed = swap !== undefined && swap.clusterId === undefined;
-  if (hasFailed && now.getTime() - lastMs < PAUSE_MS)
-    return wait("a minute to pass before it is tried again");
+  if (hasFailed && now.getTime() - lastMs < PAUSE_MS) return wait("one minute before retrying the data swap");
   const silent = electable.filter(({ member }) => member === undefined);
-  if (silent.length > 0) return wait(`${namesOf(silent)} to answer: each must know that nobody may lead`);
+  if (silent.length > 0)
+    return wait(`${namesOf(silent)} to respond, because every instance must acknowledge the data swap`);
   const old = electable.filter(({ member }) => member === undefined || !saysWhetherClosed(member));
-  if (old.length > 0) return wait(`${namesOf(old)} to run the agent of this release`);
+  if (old.length > 0) return wait(`${namesOf(old)} to be upgraded to the current agent version`);
   if (takes(restore) === "former") return { do: "close" };
   if (leader === undefined) return wait("a primary");
   return leader.name === instance ? { do: "close" } : { do: "transfer", from: leader.name };
@@ -89,7 +89,7 @@ export function duringSwap(situation: Situation): SwapStep {
   if (clusterId === swap.clusterId)
     return members.leader
       ? { do: "finish" }
-      : wait(`${instance} to open: ${own?.phase ?? "it does not answer"}`);
+      : wait(`${instance} to start serving: ${own?.phase ?? "its agent is not responding"}`);
   if (own && own.clusterId === swap.clusterId) return opening(situation, own);
   if (swap.orderedTime === undefined) return closing(situation);
   // The member may have received the request, so no other member may become the primary until it responds.
@@ -99,19 +99,21 @@ export function duringSwap(situation: Situation): SwapStep {
 /** The member is always briefly unavailable during a swap, so the remedy appears only after a timeout. */
 function silence({ restore, now }: Situation, instance: string): string {
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.orderedTime ?? "");
-  const what = `${instance} to answer, which was told to exchange its data`;
+  const what = `${instance} to respond after the data swap request`;
   if (sinceMs < LOST_MS) return what;
-  return `${what}. If its volume is lost, delete the MySQLRestore: the others go on with the data from before`;
+  return `${what}. If its volume is lost, delete the MySQLRestore so that the other members resume with the pre-restore data`;
 }
 
 function closing({ restore, members, clusterId, now }: Situation): SwapStep {
   const open = members.electable.filter(({ member }) => !knowsIt(member, clusterId));
   if (open.length === 0) return { do: "order" };
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.closedTime ?? "");
-  const why = `${namesOf(open)} did not close within ${CLOSE_MAX_MS / 1_000} s`;
+  const why = `${namesOf(open)} did not stop serving within ${CLOSE_MAX_MS / 1_000} seconds`;
   // A member that has already swapped its data has a new cluster ID, so only another swap can undo that.
   const canReopen = restore.status?.swap?.failure === undefined;
-  return canReopen && sinceMs > CLOSE_MAX_MS ? { do: "reopen", why } : wait(`${namesOf(open)} to close`);
+  return canReopen && sinceMs > CLOSE_MAX_MS
+    ? { do: "reopen", why }
+    : wait(`${namesOf(open)} to stop serving for the data swap`);
 }
 
 /** A member with a different cluster ID, from an earlier swap, cannot become the others' primary. */
@@ -121,8 +123,8 @@ const knowsIt = (member: MemberStatus | undefined, clusterId: string): boolean =
 /** The member has swapped its data and is the only member of the new cluster. */
 function opening({ restore, now }: Situation, { name, phase, cause }: MemberStatus): SwapStep {
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.orderedTime ?? "");
-  if (takes(restore) === "former" || sinceMs < OPEN_MAX_MS) return wait(`${name} to open: ${phase}`);
-  const why = `${name} did not open with the restored data within ${OPEN_MAX_MS / 60_000} min: ${cause ?? phase}`;
+  if (takes(restore) === "former" || sinceMs < OPEN_MAX_MS) return wait(`${name} to start serving: ${phase}`);
+  const why = `${name} did not start serving the restored data within ${OPEN_MAX_MS / 60_000} minutes: ${cause ?? phase}`;
   return { do: "takeBack", why };
 }
 

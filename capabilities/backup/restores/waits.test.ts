@@ -30,32 +30,32 @@ const image = { waiting: { reason: "ErrImagePull", message: "pull access denied"
 
 const HINDRANCES: readonly (readonly [string, Said, RegExp])[] = [
   [
-    "its pod is not admitted",
+    "a rejected pod",
     { of: "Job", reason: "FailedCreate", message: "Error creating: violates PodSecurity" },
-    /Kubernetes to make its pod: violates PodSecurity\. Change the namespace's level/,
+    /Kubernetes to create the Job's pod: violates PodSecurity\. Change the namespace's Pod Security level/,
   ],
   [
-    "a quota",
+    "an exceeded quota",
     { of: "Job", reason: "FailedCreate", message: "Error creating: exceeded quota: q, used: pods=5" },
     /exceeded quota: q, used: pods=5\. Raise the limit/,
   ],
   [
-    "an image",
+    "an image pull failure",
     {
       of: "Pod",
       reason: "x",
       message: "",
       status: { ...MOUNTS, containerStatuses: [{ name: "backup", state: image }] },
     },
-    /pull access denied\. Mend spec\.image or spec\.imagePullSecrets/,
+    /pull access denied\. Check spec\.image or spec\.imagePullSecrets/,
   ],
   [
-    "a Secret with the key",
+    "a missing encryption key Secret",
     { of: "Pod", reason: "FailedMount", message: 'secret "backup-key" not found', status: MOUNTS },
-    /secret "backup-key" not found\. Make it/,
+    /secret "backup-key" not found\. Create the missing Secret or key/,
   ],
   [
-    "a store's volume that another node holds",
+    "a store volume that is attached to another node",
     {
       of: "Pod",
       reason: "FailedAttachVolume",
@@ -65,7 +65,7 @@ const HINDRANCES: readonly (readonly [string, Said, RegExp])[] = [
     /Multi-Attach error for volume pvc-1/,
   ],
   [
-    "room on a node",
+    "insufficient node memory",
     {
       of: "Pod",
       reason: "x",
@@ -126,9 +126,9 @@ describe("a MySQLRestore", () => {
   });
 
   test.each<[string, Partial<MySQLRestoreSpec>, RegExp]>([
-    ["no store of that name", { store: "away" }, /^Waits for store away in spec\.backup\.stores\.$/],
+    ["an unknown store", { store: "away" }, /^Waits for store away to be added to spec\.backup\.stores\.$/],
     [
-      "no such backup",
+      "a missing backup",
       { store: undefined, path: undefined, backup: "nightly" },
       /^Waits for MySQLBackup nightly, which does not exist\.$/,
     ],
@@ -143,7 +143,7 @@ describe("a MySQLRestore", () => {
     w.restore("back");
     await w.run();
     await w.run();
-    const words = /^Waits for Kubernetes to take its Job: .*exceeded quota: jobs\.$/;
+    const words = /^Waits for Kubernetes to accept the Job: .*exceeded quota: jobs\.$/;
     expect(saidOf("back")).toEqual([expect.stringMatching(words), expect.stringMatching(words)]);
   });
 
@@ -163,7 +163,7 @@ describe("a MySQLRestore", () => {
     w.nowMs += 10_000;
     await w.run();
     expect(w.told("back")).toMatch(
-      /^Failed: The data were not prepared: The store's volume backups is on a node where no member's data are.* Nothing has changed\.$/,
+      /^Failed: Failed to prepare the restored data: The store's volume backups is on a different node from the members' data volumes.* The current data is unchanged\.$/,
     );
   });
 });
@@ -203,13 +203,13 @@ describe("a new cluster", () => {
     refusesJobs();
     await create(restored);
     const message = expect.stringMatching(
-      /^Restores .*: waits for Kubernetes to take its Job: .*exceeded quota: jobs\./,
+      /^Restoring .*: waiting for Kubernetes to accept the Job: .*exceeded quota: jobs\./,
     );
     expect(stalled()).toMatchObject({ status: "True", reason: "RestoreFailed", message });
   });
 
   test.each<[string, MySQLClusterSpec, RegExp]>([
-    ["a store", { ...restored, backup: {} }, /^Waits for store main in spec\.backup\.stores\./],
+    ["a store", { ...restored, backup: {} }, /^Waits for store main to be added to spec\.backup\.stores\./],
     [
       "a backup",
       { bootstrap: { restore: { backup: "nightly" } } },
@@ -226,5 +226,15 @@ describe("a new cluster", () => {
     w.nowMs += 61_000;
     await w.run();
     expect(stalled()).toMatchObject({ status: "True", message: expect.stringMatching(words) });
+  });
+
+  test("is not stalled while its backup is still running", async () => {
+    w.ask("nightly");
+    w.kube.put({ ...w.backup("nightly")!, status: { phase: "Running" } } as never);
+    await create({ bootstrap: { restore: { backup: "nightly" } } });
+    w.nowMs += 61_000;
+    await w.run();
+    expect(w.condition("Reconciling").message).toBe("Waiting for MySQLBackup nightly to succeed.");
+    expect(stalled().status).toBe("False");
   });
 });
