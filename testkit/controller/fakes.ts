@@ -1,6 +1,4 @@
-/**
- * For this folder's tests: a sample cluster, a Kubernetes that is a Map, agents that say what the test wants.
- */
+/** Fixtures for controller tests: a sample cluster, an in-memory Kubernetes API and scriptable agents. */
 import { readFileSync, writeFileSync } from "node:fs";
 import type { V1PodSpec } from "@kubernetes/client-node";
 import { dump } from "js-yaml";
@@ -58,7 +56,7 @@ export function sample(
   });
 }
 
-/** The slice of shop-primary as its leader's agent writes it. */
+/** Builds the EndpointSlice of shop-primary as the primary's agent writes it. */
 export function primarySlice(
   ip = "10.0.0.1",
   pod = "shop-0-0",
@@ -77,7 +75,7 @@ export function primarySlice(
   };
 }
 
-/** A member that serves as a replica in term 1. */
+/** Builds the status of a ready replica in term 1. */
 export function member(name: string, values: Partial<MemberStatus> = {}): MemberStatus {
   return {
     name,
@@ -96,17 +94,17 @@ export function member(name: string, values: Partial<MemberStatus> = {}): Member
   };
 }
 
-/** Agents by instance name; what is not there does not answer. */
+/** Fake agents, by instance name. An instance without an entry in `members` is unresponsive. */
 export class FakeAgents implements Agents {
   readonly members = new Map<string, MemberStatus>();
-  /** Of other clusters, by their hosts. */
+  /** Members of other clusters, by host name. */
   readonly elsewhere = new Map<string, MemberStatus>();
   readonly intents = new Map<string, Intent[]>();
-  /** "transfer shop-0", "renew shop-1 <sha256>": what was asked, in order. */
+  /** The requests received, in order, such as "transfer shop-0" or "renew shop-1 <sha256>". */
   readonly asked: string[] = [];
-  /** Of a restore in place; undefined = the connection breaks. */
+  /** The response to an in-place restore request. Undefined simulates a connection reset. */
   restoreAnswer: RestoreAnswer | { readonly refused: string } | undefined = { done: true };
-  /** What a transfer is answered. */
+  /** The response to a switchover request. */
   transferAnswer: TransferAnswer = { accepted: true, term: 1 };
 
   async status({ host }: AgentAddress, credentials: Credentials): Promise<MemberStatus> {
@@ -139,11 +137,11 @@ export class FakeAgents implements Agents {
     return this.restoreAnswer;
   }
 
-  /** Of a recovery: the loss that the plan names, or why there is none. */
+  /** The outcome of planning a quorum recovery: the possible data loss, or the reason for rejection. */
   recoverable: { readonly mayBeLost: string } | { readonly refused: string } = {
     refused: "a majority answers",
   };
-  /** What becomes of one that goes on alone. */
+  /** Called when a member is told to recover from quorum loss. */
   onRecover: (name: string) => void = () => undefined;
 
   async planRecovery({ host }: AgentAddress) {
@@ -159,7 +157,7 @@ export class FakeAgents implements Agents {
     return { clusterId: "another" };
   }
 
-  /** How far a comparison is; "old" = the agent does not know the question. */
+  /** The progress of a data verification. "old" simulates an agent that does not support it. */
   compared: VerifyReport | "old" = {
     ...{ instances: ["shop-0", "shop-1", "shop-2"], tables: 2, tablesDone: 0, rows: 0 },
     ...{ different: [], skipped: [], done: false },
@@ -172,7 +170,7 @@ export class FakeAgents implements Agents {
     return this.compared;
   }
 
-  /** What an order about the other site is answered, by the instance that is asked. */
+  /** Handles a disaster recovery request. The first argument is the instance's host name. */
   onSite: (name: string, request: SiteRequest) => SiteAnswer = () => {
     throw new Error("no site");
   };
@@ -182,9 +180,9 @@ export class FakeAgents implements Agents {
     return this.onSite(host, request);
   }
 
-  /** What the leader was told of declared accounts; it carries everything out at once. */
+  /** The accounts last sent to the primary, which applies them immediately. */
   wantedAccounts: WantedAccounts | undefined;
-  /** What MySQL refuses, by owner. */
+  /** Simulated MySQL errors, by the resource that owns the account or database. */
   readonly refusedByMysql = new Map<string, string>();
 
   async accounts(): Promise<AccountsReport> {
@@ -207,7 +205,7 @@ export class FakeAgents implements Agents {
     return this.accounts();
   }
 
-  /** What a newer series no longer has; undefined = the agent is too old to say. */
+  /** The findings of the upgrade check. Undefined simulates an agent that does not support it. */
   gone: readonly UpgradeFinding[] | undefined = [];
 
   async goneIn(_address: AgentAddress): Promise<readonly UpgradeFinding[]> {
@@ -215,9 +213,9 @@ export class FakeAgents implements Agents {
     return this.gone;
   }
 
-  /** Passwords by hash, as each agent was told them. */
+  /** The passwords that each agent has received, keyed by hash. */
   readonly passwords = new Map<string, Record<string, string>>();
-  /** Names the agents' processes: another one knows nothing. */
+  /** Identifies the agent processes. A new value tells the controller that they have lost the passwords. */
   since = "first";
 
   async putPasswords(
@@ -235,15 +233,18 @@ export class FakeAgents implements Agents {
   }
 }
 
-/** Kubernetes as a Map: apply replaces, a merge patch merges, a stale resourceVersion is a conflict. */
+/**
+ * An in-memory Kubernetes API. Apply replaces top-level fields, patch is a JSON merge patch, and a stale
+ * resourceVersion causes a conflict.
+ */
 export class FakeKube implements Kube {
   readonly objects = new Map<string, KubeObject>();
-  /** Refs whose apply is refused. */
+  /** The keys of the objects for which apply fails. */
   readonly refused = new Set<string>();
   readonly calls: string[] = [];
   private version = 1;
 
-  /** The object, or undefined; `what` as describeRef writes it: "Service retail/shop". */
+  /** Looks up an object by a key such as "Service retail/shop". */
   find<T extends KubeObject>(what: string): T | undefined {
     return this.objects.get(what) as T | undefined;
   }
@@ -299,7 +300,7 @@ export class FakeKube implements Kube {
     return after as T;
   }
 
-  /** The kubelet's part is the test's. */
+  /** Changes only the pod's spec. The test must simulate the kubelet. */
   async resize(pod: Ref, { name, resources }: ContainerSize): Promise<void> {
     const key = describeRef(pod);
     this.calls.push(`resize ${key}`);
@@ -323,7 +324,7 @@ export class FakeKube implements Kube {
     this.objects.delete(key);
   }
 
-  /** What it owned stays in the Map. */
+  /** Deletes an object and keeps its dependents. */
   async release(ref: Ref, uid?: string): Promise<void> {
     const key = describeRef(ref);
     if (uid !== undefined && this.objects.get(key)?.metadata.uid !== uid) return;
@@ -349,11 +350,11 @@ export function merged(target: unknown, change: unknown): unknown {
 }
 
 /**
- * Compares objects with a golden file; UPDATE_GOLDEN=1 writes it. Read the diff: it is what clusters will
- * get.
+ * Compares objects with a golden file. UPDATE_GOLDEN=1 rewrites the file; review the diff, because real
+ * clusters will receive the same change.
  */
 export function expectGolden(objects: readonly object[], file: string): void {
-  // Through JSON first: what is undefined is not sent.
+  // The JSON round trip drops undefined fields, as a real request would.
   const plain = objects.map((object) => JSON.parse(JSON.stringify(object)) as object);
   const text = plain.map((object) => dump(object, { lineWidth: -1, noRefs: true })).join("---\n");
   if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(file, text);

@@ -1,4 +1,4 @@
-/** Declared users and databases with Kubernetes' and the agent's parts played, look by look. */
+/** Runs the controller for MySQLUsers and MySQLDatabases step by step, against a fake API and fake agents. */
 import { FINALIZER } from "../../api/kinds/labels";
 import type { MySQLDatabaseSpec } from "../../api/kinds/mysqldatabase";
 import type { MySQLUserSpec } from "../../api/kinds/mysqluser";
@@ -26,7 +26,7 @@ export class PlayedAccounts {
     this.startAnew();
   }
 
-  /** A controller that remembers nothing. */
+  /** Replaces the controller, which discards its in-memory state. */
   startAnew(): void {
     const { kube, agents, rules } = this;
     this.controller = new DeclaredObjects({
@@ -34,13 +34,13 @@ export class PlayedAccounts {
       readCluster: (namespace, name) =>
         kube.get({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", namespace, name }) as Promise<never>,
     });
-    void this.controller.stop(); // The tests look themselves.
+    void this.controller.stop(); // Tests trigger each reconcile explicitly.
     this.controller.places.note("retail/shop", {
       ...{ leader: LEADER, authority: "CA", host: "shop.retail.svc.cluster.local", port: 3306 },
     });
   }
 
-  /** kubectl apply, and the watch that tells of it. */
+  /** Simulates `kubectl apply`. */
   put(kind: Declared["kind"], name: string, spec: object, more: Partial<Declared["metadata"]> = {}): void {
     const uid = `u${(this.uids += 1)}`;
     const metadata = { name, namespace: "retail", uid, generation: 1, finalizers: [FINALIZER] };
@@ -56,7 +56,7 @@ export class PlayedAccounts {
     this.put("MySQLDatabase", name, { cluster: "shop", ...spec }, more);
   }
 
-  /** All that a sweep and the watches' news would do. */
+  /** Delivers watch events for all objects, then reconciles. */
   async look(times = 2): Promise<void> {
     for (let at = 0; at < times; at += 1) {
       for (const kind of ["MySQLUser", "MySQLDatabase", "Secret"])
@@ -69,13 +69,13 @@ export class PlayedAccounts {
     return this.kube.find<Declared>(what)!;
   }
 
-  /** "Ready: Account api is in MySQL as written here." */
+  /** Returns "<phase>: <message of the Ready condition>". */
   said(what: string): string {
     const { phase = "", conditions = [] } = this.find(what)?.status ?? {};
     return `${phase}: ${conditions.find(({ type }) => type === "Ready")?.message ?? ""}`;
   }
 
-  /** In clear. */
+  /** Returns a Secret's decoded values. */
   secret(name: string): Record<string, string> {
     const { data = {} } = this.kube.find<Secret>(`Secret retail/${name}`)!;
     return Object.fromEntries(
@@ -83,7 +83,7 @@ export class PlayedAccounts {
     );
   }
 
-  /** What the primary was told of a user's passwords. */
+  /** Returns the password hashes that were sent to the primary for a user. */
   hashes(owner = "retail/api"): readonly string[] {
     return this.agents.wantedAccounts?.users.find((one) => one.owner === owner)?.hashes ?? [];
   }

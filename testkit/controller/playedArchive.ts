@@ -1,4 +1,4 @@
-/** The archive on the played cluster, with the parts of Kubernetes and of its program played, too. */
+/** Extends the backup harness with a simulated binary log archiver and its Deployment. */
 import { ARCHIVE_ANNOTATION, type ArchiveState } from "../../api/wire/archiveState";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { Deployment } from "../../capabilities/backup/archive/deployment";
@@ -12,7 +12,6 @@ export class PlayedArchive extends PlayedBackups {
     return this.kube.find<Deployment>("Deployment retail/shop-archive");
   }
 
-  /** The file that the program reads. */
   told(): Readonly<Record<string, unknown>> {
     const { annotations } = this.deployment()?.spec?.template.metadata ?? {};
     return JSON.parse(annotations?.[ANNOTATION.job] ?? "{}") as Readonly<Record<string, unknown>>;
@@ -22,7 +21,7 @@ export class PlayedArchive extends PlayedBackups {
     return this.kube.all("Pod").find(({ metadata }) => metadata.name.startsWith("shop-archive-"));
   }
 
-  /** Kubernetes' part: the pod is of the present template, or there is none. */
+  /** Simulates Kubernetes: deletes the pod and, if the Deployment exists, creates one from its template. */
   startPod(status: object = { phase: "Running" }): void {
     const before = this.pod();
     if (before) this.kube.objects.delete(`Pod retail/${before.metadata.name}`);
@@ -35,7 +34,7 @@ export class PlayedArchive extends PlayedBackups {
     this.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status } as KubeObject);
   }
 
-  /** The program's part. */
+  /** Simulates the archiver publishing its state in a pod annotation. */
   says(state: Partial<ArchiveState>): void {
     const pod = this.pod()!;
     const at = new Date(this.nowMs).toISOString();

@@ -1,4 +1,4 @@
-/** Backups on the played cluster, with the parts of the Job's controller and of the program played, too. */
+/** Runs the backup reconciler against a simulated cluster and simulated Jobs. */
 import { FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { MySQLBackup, MySQLBackupSpec } from "../../api/kinds/mysqlbackup";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -26,7 +26,6 @@ export const STORES: NonNullable<MySQLClusterSpec["backup"]> = {
     { name: "disk", pvc: { claimName: "backups" } },
   ],
 };
-/** What the program answers when all is well. */
 export const GOOD_RESULT = {
   path: "x",
   gtids: "5e0c:1-2000",
@@ -51,7 +50,7 @@ export class PlayedBackups extends PlayedJobs {
     this.startAnew();
   }
 
-  /** A controller that remembers nothing. */
+  /** Replaces the controller, which discards its in-memory state. */
   startAnew(): void {
     this.open = openBackupsBy();
     this.book = new BackupBook();
@@ -71,7 +70,7 @@ export class PlayedBackups extends PlayedJobs {
     this.sweeps = new BackupSweeps(ports, settings, known);
   }
 
-  /** kubectl create, and the watch that tells of it. */
+  /** Simulates `kubectl create` and the resulting watch event. */
   ask(name: string, spec: Omit<Partial<MySQLBackupSpec>, "cluster"> = {}, namespace = "retail"): void {
     const creationTimestamp = new Date(this.nowMs).toISOString();
     const backup: MySQLBackup = {
@@ -91,20 +90,20 @@ export class PlayedBackups extends PlayedJobs {
     return this.kube.find<MySQLBackup & KubeObject>(`MySQLBackup ${namespace}/${name}`);
   }
 
-  /** "Running: Copies shop-1 to …" */
+  /** Returns "<phase>: <message of the Complete condition>". */
   state(name: string): string {
     const { phase = "", conditions = [] } = this.backup(name)?.status ?? {};
     return `${phase}: ${conditions.find(({ type }) => type === "Complete")?.message ?? ""}`;
   }
 
-  /** As they were made, without what each run of a test has another value of. */
+  /** Returns the Jobs without the values that differ between test runs. */
   plainJobs(): object[] {
     const { clusterId = "none" } = this.cluster().status ?? {};
     const text = JSON.stringify(this.jobs()).replaceAll(clusterId, "5e0c0000-0000-4000-8000-000000000001");
     return JSON.parse(text.replace(/"resourceVersion":"\d+",?|,"resourceVersion":"\d+"/g, "")) as object[];
   }
 
-  /** One sweep of the controller, and what it begins. */
+  /** Runs one periodic sweep and lets the work that it starts finish. */
   async sweep(): Promise<void> {
     this.nowMs += 1_000;
     await this.sweeps.sweep(new Date(this.nowMs));

@@ -1,4 +1,4 @@
-/** For this folder's tests: one cluster with Kubernetes' and the agents' parts played, run by run. */
+/** Runs the controller for one cluster, one reconcile at a time, and simulates Kubernetes and the agents. */
 import { expect } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { membersOf } from "../../api/kinds/members";
@@ -19,7 +19,7 @@ interface Set extends KubeObject {
   };
 }
 
-/** A controller that has seen nothing yet. `nowMs`: ms since 1970. */
+/** Creates the dependencies of a freshly started controller. `nowMs` returns epoch milliseconds. */
 export function portsOf(kube: FakeKube, agents: FakeAgents, nowMs: () => number): Ports {
   const memory = { lastIntentByPod: new Map<string, string>(), bundleSentAtByPod: new Map<string, number>() };
   const applier = new Applier(kube, nowMs);
@@ -49,7 +49,7 @@ export class PlayedCluster {
     this.ports = portsOf(this.kube, this.agents, () => this.nowMs);
   }
 
-  /** One run of the controller, a second later. */
+  /** Advances the clock by one second and reconciles once. */
   run() {
     this.nowMs += 1_000;
     return reconcile(this.ports, "retail/shop");
@@ -69,7 +69,7 @@ export class PlayedCluster {
     return { status, reason, message };
   }
 
-  /** Messages of the events of this reason. */
+  /** Returns the messages of the events with the given reason. */
   events(wanted: string): string[] {
     return this.kube
       .all("Event")
@@ -82,9 +82,7 @@ export class PlayedCluster {
     return this.kube.calls.filter((call) => call.startsWith(`delete ${kind} `));
   }
 
-  /**
-   * Kubernetes' part: it takes up every StatefulSet and makes the volumes and the pods that are not there.
-   */
+  /** Marks every StatefulSet as observed and creates its missing volumes and pods. */
   kubernetes(): void {
     const { kube, nowMs } = this;
     for (const set of kube.all("StatefulSet") as Set[]) {
@@ -111,15 +109,15 @@ export class PlayedCluster {
     this.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec, status } as Claim);
   }
 
-  /** The storage's part: every volume gets the size that its claim asks for. */
+  /** Simulates the storage driver by giving every volume its requested size. */
   expand(): void {
     for (const claim of this.kube.all("PersistentVolumeClaim") as Claim[])
       this.kube.put({ ...claim, status: { capacity: claim.spec?.resources?.requests } } as Claim);
   }
 
   /**
-   * The agents' part: these vote, the first of them leads and says so in its slice; everybody the spec names
-   * answers.
+   * Makes every member in the spec respond. `names` are the voters. The first is the primary and publishes
+   * its EndpointSlice.
    */
   serve(names: readonly string[], more: Partial<MemberStatus> = {}): void {
     const { agents } = this;
@@ -137,7 +135,6 @@ export class PlayedCluster {
     this.kube.put(primarySlice(undefined, `${primary}-0`));
   }
 
-  /** A cluster that was made and is Ready. */
   async ready(spec: MySQLClusterSpec = {}, voters: readonly string[] = VOTERS): Promise<void> {
     this.kube.put(sample(spec));
     await this.run();
@@ -148,7 +145,7 @@ export class PlayedCluster {
     expect(this.cluster().status?.phase).toBe("Ready");
   }
 
-  /** kubectl apply: another generation. */
+  /** Simulates `kubectl apply`, which increments the generation. */
   change(spec: MySQLClusterSpec): void {
     const stored = this.cluster();
     const generation = (stored.metadata.generation ?? 1) + 1;

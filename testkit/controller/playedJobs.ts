@@ -1,5 +1,5 @@
 /**
- * The played cluster with the parts of Kubernetes' controller of Jobs, and of their programs, played, too.
+ * Extends the cluster harness with a simulation of the Kubernetes Job controller and the Jobs' containers.
  */
 import type { JobProgress } from "../../api/wire/jobProgress";
 import { ANNOTATION } from "../../api/kinds/labels";
@@ -12,7 +12,7 @@ export class PlayedJobs extends PlayedCluster {
     return this.kube.all("Job");
   }
 
-  /** Kubernetes' part: each Job gets its UID and its pod, which runs. */
+  /** Gives each Job a UID and a pod, which is running by default. */
   startJobs(status: object = { phase: "Running" }): void {
     for (const job of this.jobs()) {
       const { name, namespace, uid = `uid-${name}` } = job.metadata;
@@ -36,14 +36,14 @@ export class PlayedJobs extends PlayedCluster {
     return this.kube.all("Pod").find(({ metadata }) => metadata.name === `${job}-x7k2p`);
   }
 
-  /** The program's part: it tells its progress. */
+  /** Simulates the Job publishing its progress in a pod annotation. */
   progress(job: string, progress: JobProgress): void {
     const pod = this.podOf(job)!;
     const annotations = { ...pod.metadata.annotations, "porpoise.dev/progress": JSON.stringify(progress) };
     this.kube.put({ ...pod, metadata: { ...pod.metadata, annotations } });
   }
 
-  /** It ends, with an answer or without one. */
+  /** Terminates the Job's container, with `result` as its termination message if given. */
   end(job: string, answer: object | undefined, exitCode = 0): void {
     const message = answer && JSON.stringify(answer);
     const terminated = { exitCode, ...(message !== undefined && { message }) };
@@ -54,10 +54,10 @@ export class PlayedJobs extends PlayedCluster {
     this.kube.put({ ...this.podOf(job)!, status } as KubeObject);
   }
 
-  /** Kubernetes collects what is owned by what is gone. */
+  /** Deletes the objects whose owners no longer exist. */
   collect(): void {
     const { objects } = this.kube;
-    // What was applied has no UID here.
+    // FakeKube does not assign UIDs to applied objects.
     const isThere = ({ kind, name, uid }: OwnerReference, namespace = ""): boolean => {
       const stored = objects.get(`${kind} ${namespace}/${name}`);
       return stored !== undefined && (stored.metadata.uid ?? uid) === uid;
@@ -69,7 +69,6 @@ export class PlayedJobs extends PlayedCluster {
     }
   }
 
-  /** The file that the program of a Job reads. */
   configOf({ spec }: Job): Readonly<Record<string, unknown>> {
     const text = spec?.template.metadata?.annotations?.[ANNOTATION.job] ?? "{}";
     return JSON.parse(text) as Readonly<Record<string, unknown>>;

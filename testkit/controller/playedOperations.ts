@@ -1,4 +1,4 @@
-/** Operations on the played cluster, and a controller that can be started anew. */
+/** Runs MySQLOperations against a simulated cluster, with a controller that can be restarted. */
 import type { MySQLOperation, MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
 import { Applier } from "../../kube/apply";
@@ -19,7 +19,7 @@ export class PlayedOperations extends PlayedJobs {
     this.startAnew();
   }
 
-  /** A controller that remembers nothing; its first sweep finds what is open. */
+  /** Replaces the controller. The new one discovers unfinished operations in its first sweep. */
   startAnew(): void {
     this.open = openOperationsBy();
     const rules: OperationRules = (operation, cluster) => this.rules(operation, cluster);
@@ -33,8 +33,8 @@ export class PlayedOperations extends PlayedJobs {
   }
 
   /**
-   * kubectl create, and the watch that tells of it; in another namespace about the cluster of retail all the
-   * same.
+   * Simulates `kubectl create` and the resulting watch event. The operation targets retail/shop, whichever
+   * namespace it is in.
    */
   ask(name: string, spec: Omit<MySQLOperationSpec, "cluster">, namespace = "retail"): void {
     const creationTimestamp = new Date(this.nowMs).toISOString();
@@ -58,14 +58,14 @@ export class PlayedOperations extends PlayedJobs {
     return this.act(name, namespace)?.status ?? {};
   }
 
-  /** Whoever may write a status writes this one. */
+  /** Simulates a user who has permission to write the status subresource. */
   forge(name: string, status: MySQLOperation["status"], namespace?: string): void {
     const act = { ...this.act(name, namespace)!, status };
     this.kube.put(act);
     this.open.note(act);
   }
 
-  /** "hand over Succeeded", … */
+  /** Returns "<name> <phase>" for each step. */
   steps(name: string): string[] {
     return (this.status(name).steps ?? []).map((step) => `${step.name} ${step.phase}`);
   }
@@ -79,12 +79,12 @@ export class PlayedOperations extends PlayedJobs {
     this.kube.put({ ...operation, spec: { ...operation.spec, cancel: true } } as MySQLOperation);
   }
 
-  /** @returns the clusters that have something to do */
+  /** Returns the clusters that have unfinished operations. */
   sweep(): Promise<readonly string[]> {
     return sweepOperations({ kube: this.kube, open: this.open }, new Date(this.nowMs));
   }
 
-  /** The members' own doing: this one leads in a higher term. */
+  /** Simulates the agents electing `primary` in the given term. */
   lead(primary: string, term: number): void {
     this.serve([primary, ...VOTERS.filter((name) => name !== primary)]);
     for (const [name, member] of this.agents.members) {

@@ -1,4 +1,4 @@
-/** Restores in place on the played cluster: the agents exchange their data when they are told to. */
+/** Runs in-place restores against a simulated cluster, whose agents swap their data on request. */
 import { FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { MySQLOperation, MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import type { MySQLRestore, MySQLRestoreSpec } from "../../api/kinds/mysqlrestore";
@@ -25,7 +25,7 @@ export class PlayedRestores extends PlayedBackups {
     this.ports = { ...this.ports, reconcilers: createTestReconcilers({ restores: known, operations }) };
   }
 
-  /** A MySQLOperation beside it. */
+  /** Creates a MySQLOperation on the same cluster. */
   operate(name: string, spec: Omit<MySQLOperationSpec, "cluster">): void {
     const creationTimestamp = new Date(this.nowMs).toISOString();
     const metadata = { name, namespace: "retail", uid: name, generation: 1, creationTimestamp };
@@ -35,13 +35,13 @@ export class PlayedRestores extends PlayedBackups {
     this.operations.note(whole);
   }
 
-  /** What the operation is told. */
+  /** Returns the message of the operation's Complete condition. */
   toldOperation(name: string): string | undefined {
     const { status } = this.kube.find<MySQLOperation>(`MySQLOperation retail/${name}`) ?? {};
     return status?.conditions?.find(({ type }) => type === "Complete")?.message;
   }
 
-  /** kubectl create, and the watch that tells of it. */
+  /** Simulates `kubectl create` and the resulting watch event. */
   restore(name: string, spec: Omit<Partial<MySQLRestoreSpec>, "cluster"> = {}): void {
     this.made += 1;
     const restore: MySQLRestore = {
@@ -57,7 +57,7 @@ export class PlayedRestores extends PlayedBackups {
     this.put(restore);
   }
 
-  /** kubectl patch or delete. */
+  /** Simulates `kubectl patch`, or `kubectl delete` if `deletionTimestamp` is given. */
   changeRestore(name: string, change: Partial<MySQLRestoreSpec>, deletionTimestamp?: string): void {
     const stored = this.stored(name);
     const deleted = deletionTimestamp !== undefined && { deletionTimestamp };
@@ -73,30 +73,30 @@ export class PlayedRestores extends PlayedBackups {
     this.restores.note(restore);
   }
 
-  /** Undefined when it is released. */
+  /** Despite its type, the result is undefined once a deleted restore has lost its finalizer. */
   stored(name: string): MySQLRestore {
     return this.kube.find<MySQLRestore & KubeObject>(`MySQLRestore retail/${name}`)!;
   }
 
-  /** "Preparing: Restores …" */
+  /** Returns "<phase>: <message of the Complete condition>". */
   told(name: string): string {
     const { phase = "", conditions = [] } = this.stored(name).status ?? {};
     return `${phase}: ${conditions.find(({ type }) => type === "Complete")?.message ?? ""}`;
   }
 
-  /** What the members were told last about leading. */
+  /** Returns whether the latest intent of every member forbids having a primary. */
   isClosed(): boolean {
     const last = [...this.agents.intents.values()].map((intents) => intents.at(-1));
     return last.every((intent) => intent?.stopped === true);
   }
 
-  /** The agents' part: nobody leads, and all say so. */
+  /** Makes all members report that they are closed to clients and that none is the primary. */
   closeMembers(): void {
     for (const [name, status] of this.agents.members)
       this.agents.members.set(name, { ...status, role: "replica", ready: false, closed: true });
   }
 
-  /** They hear that somebody may lead again. */
+  /** Makes all members report that they are open again, with the given primary. */
   openMembers(primary: string): void {
     for (const [name, status] of this.agents.members)
       this.agents.members.set(name, {
@@ -107,7 +107,7 @@ export class PlayedRestores extends PlayedBackups {
       });
   }
 
-  /** The member has exchanged its data, and leads the new cluster alone. */
+  /** Makes the member report that it has swapped its data and is the only voter of the new cluster. */
   exchanged(name: string, { opens = true } = {}): void {
     const { clusterId = "" } = this.stored("back").status?.swap ?? {};
     const before = this.agents.members.get(name)!;
@@ -119,7 +119,7 @@ export class PlayedRestores extends PlayedBackups {
     this.agents.members.set(name, { ...status, ...now, role });
   }
 
-  /** "swap prepared of shop-1" */
+  /** The swap, discard and switchover requests so far, such as "swap prepared of shop-1". */
   get orders(): readonly string[] {
     return this.agents.asked.filter((one) => /^(swap|discard|transfer)/.test(one));
   }

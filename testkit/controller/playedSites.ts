@@ -1,4 +1,4 @@
-/** The controller of retail/shop beside clusters named shop in other namespaces. */
+/** Adds clusters named shop in other namespaces, for disaster recovery tests of retail/shop. */
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";

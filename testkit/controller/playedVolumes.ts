@@ -1,12 +1,12 @@
-/** For the controller's tests: volumes that go with their pods, and members that begin anew on empty ones. */
+/** Simulates volume deletion, and members that restart on empty volumes. */
 import { expect } from "vitest";
 import type { KubeObject } from "../../kube/objects";
 import { VOTERS } from "./playedCluster";
 import { PlayedOperations } from "./playedOperations";
 
 /**
- * Kubernetes deletes a volume that is in use when its pod is gone, and makes both anew; an empty one is
- * another member.
+ * As in Kubernetes, a deleted volume remains until its pod is gone, and then both are recreated. An instance
+ * with an empty volume gets a new member ID.
  */
 export class PlayedVolumes extends PlayedOperations {
   private lives = 1;
@@ -40,7 +40,9 @@ export class PlayedVolumes extends PlayedOperations {
     return this.names().filter((name) => !this.kube.find(`Pod retail/${name}-0`));
   }
 
-  /** Pods that ended come back; their volumes, where they were deleted, as empty ones that take a copy. */
+  /**
+   * Recreates missing pods. A deleted volume is replaced by an empty one, whose clone completes immediately.
+   */
   comeBack(): void {
     for (const name of this.away()) {
       if (!this.lost().includes(name)) continue;
@@ -51,7 +53,6 @@ export class PlayedVolumes extends PlayedOperations {
     this.answer();
   }
 
-  /** The leader that was asked to has handed over. */
   handOver(): void {
     this.leader = this.names().find((name) => name !== this.leader) ?? this.leader;
     this.term += 1;
@@ -69,7 +70,7 @@ export class PlayedVolumes extends PlayedOperations {
     }
   }
 
-  /** Runs until nothing more happens. @returns what was taken, in order */
+  /** Reconciles until the cluster is stable. Returns the pod deletions and switchovers in order. */
   async settle(): Promise<string[]> {
     const taken: string[] = [];
     for (let round = 0; round < 30; round++) {

@@ -1,4 +1,4 @@
-/** Members as the decisions about restarts and renewals see them. */
+/** Builds observed instances for tests of restart and agent update decisions. */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { MemberKind } from "../../api/kinds/members";
 import type { ObservedInstance } from "../../capabilities/cluster/instance";
@@ -21,7 +21,7 @@ export interface Sketch {
   readonly settled?: boolean;
 }
 
-/** Wanted: revision "new" with one static option. */
+/** The instance's desired state is revision "new" with one static MySQL option. */
 export function instance(name: string, sketch: Sketch = {}): ObservedInstance {
   const { kind = "voter", revision = "new", status = {}, pod = {}, settled = true } = sketch;
   const running = { uid: name, ip: "10.0.0.1", phase: "Running", terminating: false, revision };

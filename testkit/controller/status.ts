@@ -1,4 +1,4 @@
-/** The status and its events by all features, as a run makes them. */
+/** Computes a cluster's status and events from all test reconcilers, as a reconcile does. */
 import { BackupBook } from "../../capabilities/backup/copies/book";
 import { openBackupsBy } from "../../capabilities/backup/copies/reconciler";
 import { createTestReconcilers } from "./reconcilers";

@@ -1,4 +1,4 @@
-/** Injects one fault into a cluster that clients write to, and measures until the cluster is whole again. */
+/** Injects one fault into a cluster under write load, and measures until the cluster is healthy again. */
 import { names } from "../../api/kinds/names";
 import { deletePod, drainNode, killInPod, nodeDown, nodeUp, uncordonNode } from "../../sandbox/faults";
 import { awaitHealthy, readEvents, readMembers, readView, type ClusterRef } from "../cluster/read";
@@ -9,15 +9,14 @@ import { comeback, primaryOf, type Comeback, type PodView, type View } from "../
 import { sleep, waitFor } from "../waits";
 import type { Writers } from "../clients/writers";
 
-/** Injects a fault into the primary. */
 export type Fault = (primary: PodView, ref: ClusterRef) => Promise<InjectedFault>;
 
-/** Long enough for Kubernetes to notice that the node is away. */
+/** Long enough for Kubernetes to notice that the node is down. */
 const NODE_AWAY_MS = 5_000;
 
 const fullName = (pod: PodView, ref: ClusterRef): string => `${ref.namespace}/${pod.name}`;
 
-/** Evicts the pods of this one's node, or those of them that the selector names. */
+/** Drains the node that the pod runs on. If `selector` is given, only matching pods are evicted. */
 export async function drain({ node = "" }: PodView, selector?: string): Promise<InjectedFault> {
   const at = Date.now();
   await drainNode(node, selector).catch(async (cause: unknown) => {
@@ -27,7 +26,7 @@ export async function drain({ node = "" }: PodView, selector?: string): Promise<
   return { at, undo: () => uncordonNode(node) };
 }
 
-/** The faults of `make failover`. */
+/** The faults that `make bench-failover-quick` injects. */
 export const FAULTS = {
   "mysqld-sigkill": async (pod, ref) => ({ at: (await killInPod(fullName(pod, ref), "mysqld")).at }),
   "pod-deleted": async (pod, ref) => {
@@ -48,37 +47,32 @@ export const FAULTS = {
   "node-drained": (pod) => drain(pod),
 } as const satisfies Partial<Record<FaultName, Fault>>;
 
-/** Who is primary, and since which term. */
 export interface Leadership {
   readonly primary: string;
   readonly term: number;
 }
 
-/** The effects of a fault. */
 export interface Incident {
   readonly before: Leadership;
   readonly after: Leadership;
-  /** As the clients saw it; absent when none of them wrote before, or none after. */
+  /** The outage that the clients saw. Undefined if nothing was written before the fault or after it. */
   readonly outage?: Silence;
-  /** The longest silence of each writer, ms. */
+  /** Each writer's longest gap in milliseconds. */
   readonly perWriter: readonly number[];
   readonly comeback: Comeback;
-  /** From the fault until the cluster was whole, ms. */
+  /** The time from the fault until the cluster was healthy. */
   readonly wholeAfterMs: number;
-  /** Elections after the one that the fault caused: nothing explains them. */
+  /** The number of unexplained elections after the one that the fault caused. */
   readonly furtherElections: number;
 }
 
 export interface IncidentOptions {
-  /** For the cluster to be whole again; default 180 s. */
+  /** How long to wait for the cluster to become healthy. Defaults to 180 s. */
   readonly wholeMs?: number;
   readonly instances?: number;
 }
 
-/**
- * Injects the fault into the primary and follows it until the cluster is whole. @throws Overdue, with what
- * did not come.
- */
+/** Injects the fault into the primary and waits for the cluster to recover. @throws WaitTimeoutError */
 export async function incident(
   ref: ClusterRef,
   writers: Writers,
@@ -107,7 +101,7 @@ export async function incident(
   };
 }
 
-/** Waits until a new primary serves and a client has written to it; ends the fault in any case. */
+/** Waits until a client has written to a new primary. The fault is reverted even if the wait fails. */
 async function followSuccession(writers: Writers, start: View, injected: InjectedFault): Promise<Leadership> {
   try {
     const first = await awaitNewTerm(start);
@@ -119,8 +113,8 @@ async function followSuccession(writers: Writers, start: View, injected: Injecte
 }
 
 /**
- * The primary of a later term than that of `start`. By the agents alone: the API server may be what is
- * broken.
+ * Waits for a primary in a later term than that of `start`. Only the agents are queried, because the fault
+ * may affect the API server.
  */
 export function awaitNewTerm(start: View): Promise<Leadership> {
   const { primary, term } = leadershipOf(start);
@@ -135,19 +129,19 @@ export function awaitNewTerm(start: View): Promise<Leadership> {
   });
 }
 
-/** The primary and its term. @throws when there is none. */
+/** Throws if there is no primary. */
 export function leadershipOf(view: View): Leadership {
   const primary = primaryOf(view);
   if (!primary) throw new Error("nobody is primary");
   return { primary: primary.name, term: primary.term };
 }
 
-/** The present term, by the agents. */
+/** Reads the term from the agents. */
 export async function currentTerm(ref: ClusterRef): Promise<number> {
   return leadershipOf(await readView(ref)).term;
 }
 
-/** The pod of the primary as the faults name it: namespace/name. */
+/** Returns the primary's pod as "namespace/name", the format that the fault injectors take. */
 export async function primaryPod(ref: ClusterRef): Promise<string> {
   return `${ref.namespace}/${names.pod(leadershipOf(await readView(ref)).primary)}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Faults of a pod in the sandbox that runs any mysqld. Everything is looked up first: the injection itself is
- * quick.
+ * Injects faults into any sandbox pod that runs mysqld. All lookups happen in advance, so that the injection
+ * itself is fast.
  */
 import { processStart } from "../../sandbox/processes";
 import {
@@ -21,7 +21,7 @@ export interface FaultTarget {
   readonly namespace: string;
   readonly pod: string;
   readonly node: string;
-  /** Stopped together by `pod-frozen`. */
+  /** The processes that `pod-frozen` suspends. */
   readonly processes: readonly ProcessKind[];
 }
 
@@ -32,10 +32,10 @@ export type PodFault = Extract<
 
 export type Inject = () => Promise<InjectedFault>;
 
-/** Of a node or network that comes back; sooner, and the outage would prove less than a loss. */
+/** Delays reverting a fault, so that the measured outage is representative of a permanent loss. */
 const AWAY_MS = 1_000;
 
-/** Looks up all that the fault needs; the returned function injects it. */
+/** Performs the lookups and returns a function that injects the fault. */
 export async function prepareFault(fault: PodFault, target: FaultTarget): Promise<Inject> {
   const pod = `${target.namespace}/${target.pod}`;
   switch (fault) {
@@ -81,7 +81,7 @@ function freeze(pids: readonly number[]): Inject {
   const started = new Map(pids.map((pid) => [pid, processStart(pid)]));
   const thaw = async (): Promise<void> => {
     await sleep(AWAY_MS);
-    // A supervisor may have killed it meanwhile, and the number may be another's.
+    // The supervisor may have killed the process in the meantime, and its PID may have been reused.
     for (const [pid, start] of started) if (processStart(pid) === start) process.kill(pid, "SIGCONT");
   };
   return async () => ({ ...(await signal(pids, "SIGSTOP")()), undo: thaw });
@@ -93,7 +93,7 @@ async function deletion({ namespace, pod }: FaultTarget): Promise<InjectedFault>
   return { at };
 }
 
-/** Ends whatever a trial that failed has left: cuts, a node away or drained, frozen processes. */
+/** Cleans up after a failed run: network partitions, stopped or drained nodes, and frozen processes. */
 export async function undoAll(targets: readonly Omit<FaultTarget, "processes">[]): Promise<void> {
   for (const { namespace, pod, node } of targets) {
     await nodeUp(node).catch(() => undefined);

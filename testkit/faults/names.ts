@@ -1,7 +1,6 @@
 /**
- * The names of the faults that tests and measurements inject: what `FAULT=` takes and what reports say. Each
- * harness has a table of those it can inject: incident.ts and inject.ts into a cluster in Kubernetes,
- * test/faults/faults.ts into pods without one.
+ * The fault names that `FAULT=` accepts and reports use. Each harness supports a subset: incident.ts and
+ * inject.ts inject faults on Kubernetes, and test/faults/faults.ts without it.
  */
 export const FAULT_NAMES = {
   "mysqld-sigkill": "mysqld is killed",
@@ -40,10 +39,9 @@ export const FAULT_NAMES = {
 
 export type FaultName = keyof typeof FAULT_NAMES;
 
-/** A fault that has been injected. */
 export interface InjectedFault {
-  /** Just before; epoch, ms. */
+  /** The time just before the injection, in epoch milliseconds. */
   readonly at: number;
-  /** Ends it; absent when it ends by itself. */
+  /** Reverts the fault. Undefined if the cluster recovers automatically. */
   readonly undo?: () => Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** Debian's Alertmanager on loopback, and the person whom it wakes: what reached him, and when. */
+/** Runs Debian's Alertmanager on loopback, with a webhook receiver that records every notification. */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { mkdir, writeFile } from "node:fs/promises";
@@ -16,22 +16,24 @@ interface Told {
 }
 
 export interface Call extends Told {
-  /** ms since 1970. */
+  /** The time of receipt in epoch milliseconds. */
   readonly atMs: number;
 }
 
 export interface Pager {
-  /** Where Prometheus sends alerts to. */
+  /** The address to which Prometheus sends alerts. */
   readonly address: string;
   readonly calls: readonly Call[];
-  /** Waits until one of this name fires. @returns when he was told, ms since 1970 */
+  /** Waits until an alert of this name fires. Returns the notification time in epoch milliseconds. */
   wakes(name: string, limitMs: number): Promise<number>;
-  /** Waits until none of this name fires. @returns when he was told of the last */
+  /** Waits until all alerts of this name are resolved. Returns the time of the last notification. */
   calms(name: string, limitMs: number): Promise<number>;
   close(): void;
 }
 
-/** Debian's looks for a template of its own there. The machine's folder stays as it is. */
+/**
+ * Debian's build reads a template from /usr/share. A private overlay leaves the host's directory unchanged.
+ */
 const WITH_ITS_SHARE =
   'mount -t overlay overlay -o "lowerdir=$1:/usr/share" /usr/share && shift && exec "$@"';
 
@@ -51,7 +53,7 @@ export async function startAlertmanager(started: Started, port: number): Promise
   const folder = join(started.directory, "alertmanager");
   await mkdir(folder, { recursive: true });
   const config = {
-    // Each alert by itself, and at once.
+    // Send each alert separately and immediately.
     route: { receiver: "person", group_by: ["..."], group_wait: "0s", group_interval: "1s" },
     receivers: [{ name: "person", webhook_configs: [{ url: `http://127.0.0.1:${heard}/` }] }],
   };
@@ -61,7 +63,7 @@ export async function startAlertmanager(started: Started, port: number): Promise
     ...["unshare", "-m", "sh", "-c", WITH_ITS_SHARE, "sh", MONITORING.file("usr/share")],
     ...monitoringProgram("prometheus-alertmanager"),
     ...[`--config.file=${folder}/alertmanager.yaml`, `--storage.path=${folder}/data`],
-    // It has no others to talk to.
+    // An empty address disables clustering.
     ...[`--web.listen-address=${address}`, "--cluster.listen-address="],
   ]);
   await waitUntil("Alertmanager", async () => (await fetch(`http://${address}/-/ready`)).ok);
@@ -82,7 +84,7 @@ export async function startAlertmanager(started: Started, port: number): Promise
   };
 }
 
-/** The first call of each alert of this name that has not ended. Pure. */
+/** Returns the first notification of each unresolved alert of this name. */
 function firingOf(calls: readonly Call[], name: string): readonly Call[] {
   const open = new Map<string, Call>();
   for (const call of calls.filter(({ labels }) => labels["alertname"] === name)) {

@@ -1,6 +1,6 @@
 /**
- * A cluster of processes that is backed up: the archive runs, and the controller's own code hears of it, with
- * Kubernetes' part played. Its metrics are served as the controller's are.
+ * Produces backup metrics for a cluster of local processes. A real archiver reports to the real controller
+ * code through a simulated Kubernetes API, and the controller's metrics are served over HTTP.
  */
 import type { Server } from "node:http";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ const KEY = "retail/shop";
 const LOOK_MS = 1_000;
 
 export class BackedUp {
-  /** The controller's clock is so far ahead. */
+  /** How far the controller's clock is ahead of real time. */
   aheadMs = 0;
   address = "";
   private readonly world = new PlayedArchive();
@@ -39,11 +39,11 @@ export class BackedUp {
   private constructor(
     private readonly members: Cluster | undefined,
     private readonly service: Service,
-    /** Told at the same address. */
+    /** Additional registries to serve at the same address. */
     private readonly others: readonly Registry[],
   ) {}
 
-  /** `cluster`: absent = only its controller is looked at. */
+  /** Without `cluster`, only the controller runs. */
   static async start(cluster?: Cluster, others: readonly Registry[] = []): Promise<BackedUp> {
     const service = await Service.open(async () => {
       const endpoint = await cluster?.endpoint();
@@ -62,7 +62,7 @@ export class BackedUp {
     return one;
   }
 
-  /** The controller's run, with what the archive said last. */
+  /** Reconciles once, using the archiver's latest state. */
   private async run(): Promise<void> {
     if (this.isLooking) return;
     this.isLooking = true;
@@ -88,7 +88,6 @@ export class BackedUp {
     return this.members;
   }
 
-  /** A first backup, and the archive behind it. */
   async begin(): Promise<void> {
     await this.backUp();
     this.startArchive();
@@ -107,7 +106,7 @@ export class BackedUp {
     await this.archive?.kill();
   }
 
-  /** A real one, of a replica, into the store that the archive has. */
+  /** Takes a real backup of a replica into the archiver's store. */
   async backUp(): Promise<void> {
     const { cluster } = this;
     const primary = await cluster.settled({ limitMs: 240_000 });
@@ -122,7 +121,7 @@ export class BackedUp {
     if (code !== 0) throw new Error(`the backup ended with ${code}`);
   }
 
-  /** The record of the last good backup, as a watch tells of it. */
+  /** Simulates the watch event for the latest successful MySQLBackup. */
   noteBackup(ended: Date): void {
     const { book } = this.world;
     const endTime = ended.toISOString();
@@ -135,21 +134,23 @@ export class BackedUp {
     ]);
   }
 
-  /** A schedule that has had no good backup. */
+  /** Simulates a schedule that has never produced a successful backup. */
   expectOne(): void {
     const { book } = this.world;
     book.replace([]);
     book.expect([{ cluster: KEY, namespace: "retail", sinceMs: Date.now() }]);
   }
 
-  /** Its metrics are served at the same address each time. */
+  /** A restarted server reuses its previous address. */
   async speak(): Promise<void> {
     const port = Number(this.address.split(":")[1] ?? 0);
     const { address, server } = await serveMetrics([this.metrics.registry, ...this.others], { port });
     [this.address, this.server] = [address, server];
   }
 
-  /** Requests for admission, one a second, at the same address. `follow`: who counts them. */
+  /**
+   * Sends one admission request per second to the metrics server. `instrument` attaches the request counter.
+   */
   review(follow: (server: Server) => void): NodeJS.Timeout {
     if (this.server) follow(this.server);
     const url = `http://${this.address}/validate/porpoise`;

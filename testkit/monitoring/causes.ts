@@ -1,6 +1,6 @@
 /**
- * For each alert the series by which its cause shows, in `promtool`'s notation, over those of a quiet hour: a
- * cluster of three that works, with a nightly backup, and its controller.
+ * The time series that trigger each alert, in `promtool` notation. They override a baseline of a healthy
+ * three-instance cluster with a nightly backup, and its controller.
  */
 
 type Series = Readonly<Record<string, string>>;
@@ -9,7 +9,7 @@ const shop = 'namespace="retail",cluster="shop"';
 const of = (instance: number, more = ""): string => `{${shop},instance="shop-${instance}"${more}}`;
 const primary = of(0, ',role="primary"');
 const replica = of(1, ',role="replica"');
-/** Of both; Porpoise's own have no role. */
+/** Builds the same series for the primary and the replica. Porpoise's own metrics have no role label. */
 const alike = (name: string, values: string): Series =>
   Object.fromEntries(
     (name.startsWith("porpoise") ? [of(0), of(1)] : [primary, replica]).map((labels) => [
@@ -20,7 +20,7 @@ const alike = (name: string, values: string): Series =>
 
 const GIB = 2 ** 30;
 
-/** `#` stands for as many samples as are looked at, `~` for the seconds between two. */
+/** `#` stands for the number of samples, and `~` for the sample interval in seconds. */
 export const QUIET: Series = {
   ...alike("porpoise_agent_up", "1x#"),
   [`porpoise_primary${of(0)}`]: "1x#",
@@ -42,7 +42,7 @@ export const QUIET: Series = {
   [`mysql_slave_status_replica_sql_running${replica}`]: "1x#",
   ...alike("porpoise_diverged", "0x#"),
   ...alike("porpoise_connections_used_up", "0x#"),
-  // 100 GiB, of which a busy cluster takes one every two hours: full in a week.
+  // A busy cluster uses 1 GiB of its 100 GiB every two hours, so the volume fills up in a week.
   ...alike("porpoise_volume_size_bytes", `${100 * GIB}x#`),
   ...alike("porpoise_volume_free_bytes", `${80 * GIB}-${Math.round(GIB / 240)}x#`),
   ...alike("mysql_up", "1x#"),
@@ -61,15 +61,15 @@ export const QUIET: Series = {
 };
 
 export interface Cause {
-  /** In place of those of the quiet hour; "" = there is no such series. */
+  /** Overrides of the baseline. An empty string removes a series. */
   readonly series: Series;
-  /** When it is looked whether somebody was woken. */
+  /** The evaluation time at which the alert must be firing. */
   readonly after: string;
-  /** Another alert, which would tell the same once more. */
+  /** Another alert that must not fire, because it would report the same problem. */
   readonly spares?: string;
 }
 
-/** By the alert's name. */
+/** Scenarios by alert name. */
 export const CAUSES: Readonly<Record<string, Cause>> = {
   PorpoiseNoMetrics: { series: alike("porpoise_agent_up", "1x10 stale _x100"), after: "20m" },
   PorpoiseNobodyWrites: {

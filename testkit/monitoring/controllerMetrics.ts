@@ -1,4 +1,4 @@
-/** The controller's own registry, served as the controller serves it. */
+/** Serves the controller's real metrics registry in tests. */
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Monitor } from "../../capabilities/installation/monitor";
@@ -6,13 +6,13 @@ import type { Registry } from "prom-client";
 import { makeMetrics, type Metrics, type Sources } from "../../capabilities/run/metrics";
 
 export interface Asked {
-  /** Where Prometheus asks. */
+  /** The address to scrape. */
   readonly address: string;
-  /** What ends it. */
+  /** The caller must close the server. */
   readonly server: Server;
 }
 
-/** `known`: what it knows of clusters; nothing waits, and every watch is heard of. */
+/** By default, the queue is empty and every watch is healthy. */
 export const controllerMetrics = (known: Partial<Sources>): Metrics =>
   makeMetrics({
     depth: () => 0,
@@ -22,10 +22,10 @@ export const controllerMetrics = (known: Partial<Sources>): Metrics =>
     ...known,
   });
 
-/** A request for admission is answered as by a webhook that has nothing against it. */
+/** The server allows every admission request. */
 const REVIEWED = JSON.stringify({ response: { uid: "", allowed: true } });
 
-/** `port`: 0 = any. `before`: each answer. */
+/** Port 0 selects a free port. `before` is called before each response. */
 export async function serveMetrics(
   registries: readonly Registry[],
   { port, before }: { readonly port: number; readonly before?: () => void },

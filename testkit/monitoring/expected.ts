@@ -1,13 +1,12 @@
 /**
- * What the usual MySQL dashboards and alerts ask for, panel by panel: those of mysqld_exporter's makers, of
- * Percona and of Grafana's community. Names of people's panels: none of these may go.
+ * The metrics that common MySQL dashboards and alerts query, by panel: those of the mysqld_exporter project,
+ * Percona and the Grafana community. Users' dashboards depend on these names, so none may be removed.
  */
 
 const status = (...names: string[]): string[] => names.map((name) => `mysql_global_status_${name}`);
 const variables = (...names: string[]): string[] => names.map((name) => `mysql_global_variables_${name}`);
 const replication = (...names: string[]): string[] => names.map((name) => `mysql_slave_status_${name}`);
 
-/** Of every member. */
 export const EXPECTED: Readonly<Record<string, readonly string[]>> = {
   "Up, uptime, version": ["mysql_up", ...status("uptime"), "mysql_version_info"],
   "Questions, by command": status("queries", "questions", "commands_total"),
@@ -46,7 +45,7 @@ export const EXPECTED: Readonly<Record<string, readonly string[]>> = {
   "Binary logs": [...variables("read_only"), "mysql_binlog_size_bytes", "mysql_binlog_files"],
 };
 
-/** Of each replica, under the names of MySQL 8.0 and under those of 8.4 and later. */
+/** Includes both the MySQL 8.0 names and the names used since 8.4. */
 export const EXPECTED_OF_REPLICAS: readonly string[] = [
   ...replication("slave_io_running", "slave_sql_running", "seconds_behind_master"),
   ...replication("replica_io_running", "replica_sql_running", "seconds_behind_source"),

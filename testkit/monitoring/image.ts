@@ -1,4 +1,4 @@
-/** mysqld_exporter's image for the sandbox. */
+/** Loads a stand-in for the mysqld_exporter image into the sandbox. */
 import { readImages } from "../../api/mysql/images";
 import { loadStandIn } from "../standIn";
 import { MONITORING } from "./packages";

@@ -1,4 +1,4 @@
-/** Prometheus and its friends for tests. */
+/** Prometheus, Alertmanager and mysqld_exporter for tests. */
 import { Unpacked, type Command } from "../debian";
 
 export const MONITORING = new Unpacked("monitoring", [
@@ -14,8 +14,8 @@ export type MonitoringProgram =
   | "amtool"
   | "prometheus-mysqld-exporter";
 
-/** Where that is not done; a minute, and the network. */
+/** Downloads the packages unless they are cached. This takes about a minute. */
 export const installMonitoring = (): Promise<void> => MONITORING.install();
 
-/** What to execute, with the package's own libraries, and its first arguments. */
+/** Returns the command that runs a program with its packaged libraries. */
 export const monitoringProgram = (name: MonitoringProgram): Command => MONITORING.program(`usr/bin/${name}`);
