@@ -83,7 +83,7 @@ export async function incident(
   const before = leadershipOf(start);
   await writers.awaitOk(clientHost().now(), 10_000);
   const pod = start.pods.find(({ instance }) => instance === before.primary);
-  if (!pod) throw new Error(`no pod of ${before.primary}`);
+  if (!pod) throw new Error(`the primary ${before.primary} has no pod`);
   const injected = await fault(pod, ref);
   const first = await followSuccession(writers, start, injected);
   const whole = await awaitHealthy(ref, { deadlineMs: wholeMs, instances });
@@ -118,21 +118,21 @@ async function followSuccession(writers: Writers, start: View, injected: Injecte
  */
 export function awaitNewTerm(start: View): Promise<Leadership> {
   const { primary, term } = leadershipOf(start);
-  return waitFor("a primary of a new term", { deadlineMs: 30_000, everyMs: 100 }, async () => {
+  return waitFor("a primary in a new term", { deadlineMs: 30_000, everyMs: 100 }, async () => {
     const others = start.pods.filter(({ instance }) => instance !== primary);
     const found = primaryOf({ members: await readMembers(others) });
     if (found && found.term > term) return { value: { primary: found.name, term: found.term } };
     // The former primary may win again: it only lost its mysqld.
     const again = primaryOf({ members: await readMembers(start.pods) });
     if (again && again.term > term) return { value: { primary: again.name, term: again.term } };
-    return `still term ${term}, ${found ? found.name : "nobody"} is primary`;
+    return `the term is still ${term} (primary: ${found ? found.name : "none"})`;
   });
 }
 
 /** Throws if there is no primary. */
 export function leadershipOf(view: View): Leadership {
   const primary = primaryOf(view);
-  if (!primary) throw new Error("nobody is primary");
+  if (!primary) throw new Error("the cluster has no primary");
   return { primary: primary.name, term: primary.term };
 }
 

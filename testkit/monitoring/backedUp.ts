@@ -118,7 +118,7 @@ export class BackedUp {
       "backup",
       backupConfig(cluster, source, { store, uid }),
     ).ended;
-    if (code !== 0) throw new Error(`the backup ended with ${code}`);
+    if (code !== 0) throw new Error(`the backup exited with code ${code}`);
   }
 
   /** Simulates the watch event for the latest successful MySQLBackup. */
@@ -164,7 +164,7 @@ export class BackedUp {
 
   async close(): Promise<void> {
     clearInterval(this.look);
-    await waitUntil("its last run", () => !this.isLooking);
+    await waitUntil("the last reconcile to finish", () => !this.isLooking);
     this.silence();
     await this.archive?.kill();
     this.service.close();
