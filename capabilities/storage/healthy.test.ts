@@ -1,4 +1,4 @@
-/** What fills a volume decides what helps. */
+/** The remedy for a full volume depends on what is using the space. */
 import { expect, test } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { member, sample, settings } from "../../testkit/controller/fakes";
@@ -13,7 +13,7 @@ const input = {
   now: new Date("2026-11-21T12:00:00Z"),
 };
 
-/** StorageHealthy of a cluster that asked for 10Gi; GiB each. */
+/** Returns the StorageHealthy message of a cluster that requests 10Gi. All arguments are in GiB. */
 function told(total: number, free: number, own?: number, former?: number): string | undefined {
   const disk: MemberStatus["disk"] = {
     freeBytes: free * GIB,
@@ -53,4 +53,4 @@ test.each([
     told(250, 25),
     "The volume of shop-0 is a folder of a disk of 250Gi, of which 90 % are in use; it asked for 10Gi. Make room on node2: a larger claim gives none.",
   ],
-])("%s", (_, found, message) => expect(found).toBe(message));
+])("StorageHealthy gives the remedy for %s", (_, found, message) => expect(found).toBe(message));

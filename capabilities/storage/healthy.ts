@@ -1,4 +1,4 @@
-/** Whether the volumes have room, and what to do where they have not. Pure. */
+/** Builds the StorageHealthy condition, with a remedy for volumes that are low on space. Pure. */
 import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
 import { bad, good, type Facts, type Finding } from "../run/status/facts";
 import { memberCluster } from "../cluster/cluster";
@@ -6,34 +6,31 @@ import type { ObservedInstance } from "../cluster/instance";
 import type { VolumeState } from "../run/observed";
 import { isOverdue, isReplaced, sentenceOf } from "./growth";
 
-/**
- * Percent of a volume in use from which it is told, and below which that is over: figures around it are no
- * news.
- */
+/** The usage percentages at which the warning starts and ends. They differ to avoid flapping. */
 const FILLING = { from: 80, until: 77 } as const;
-/** Of what is left mysqld needs some for sorting and for its logs: the next large transaction stops it. */
+/** mysqld needs the remaining space for sorting and logs, so the next large transaction would stall it. */
 const FULL = { from: 97, until: 95 } as const;
 
 interface Volume {
   readonly name: string;
   readonly node?: string;
-  /** Whole ones, for the status is not to change with each commit. */
+  /** A whole number, so that the status does not change with every commit. */
   readonly percent: number;
   readonly totalBytes: number;
-  /** What the instance's own files take; undefined = its agent does not say. */
+  /** The size of the instance's own files, if its agent reports it. */
   readonly ownBytes?: number;
-  /** What data from before a restore take, until that is concluded. */
+  /** The size of the pre-restore data that is kept until a restore is concluded. */
   readonly formerBytes?: number;
-  /** What its claim has; where nobody has read that, what the spec asks for. */
+  /** The claim's capacity, or the size in the spec if the claim was not read. */
   readonly claimBytes: number;
   readonly state?: VolumeState;
-  /** The data are in the pod: in memory, or on the node's disk. */
+  /** Set if the data is in an emptyDir, in memory or on the node's disk. */
   readonly inPod?: "memory" | "disk";
 }
 
 /**
- * Every data volume has room, or is about to have it; a primary without any is given up after 10 s of commits
- * that hang (docs/failover.md).
+ * Storage is healthy if every data volume has free space or is about to get it. A primary with a full disk is
+ * replaced after its commits have hung for 10 s (docs/failover.md).
  */
 export function storageHealthy(facts: Facts): Finding {
   const { cluster, observed } = facts;
@@ -57,7 +54,7 @@ export function storageHealthy(facts: Facts): Finding {
   return bad("StorageHealthy", reason, texts.join(" "));
 }
 
-/** It gets room without anybody's help. */
+/** Returns whether the volume is being expanded and needs no user action. */
 const isGrowing = (state: VolumeState | undefined, facts: Facts): boolean =>
   state?.waitsFor !== undefined && !isReplaced(state) && !isOverdue(state, facts);
 
@@ -87,9 +84,9 @@ function placeInPod({ spec: { storage } }: Facts["cluster"]): Pick<Volume, "inPo
 }
 
 /**
- * A volume that is a folder of the node's disk (local-path, hostPath) has no size of its own: its file system
- * is larger than the claim, and whatever else lies there fills it. Where nobody has read the claim, it may
- * have been enlarged by hand: without the size of the data, only one that is far too small tells that.
+ * A volume that is a directory on the node's disk (local-path, hostPath) has no size of its own: its file
+ * system is larger than the claim, and other data can fill it. A claim that was not read may instead have
+ * been expanded manually, so without the data size only a much larger file system counts as shared.
  */
 function isFilledByOthers({ percent, totalBytes, ownBytes, claimBytes, state, inPod }: Volume): boolean {
   if (inPod !== undefined) return inPod === "disk";

@@ -1,4 +1,4 @@
-/** What there is: the claims, how full each volume is, and how large it is to be. */
+/** Reads a cluster's claims and disk usage, and plans the size of each volume. */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { membersOf, type SpecMember } from "../../api/kinds/members";
 import { names } from "../../api/kinds/names";
@@ -25,7 +25,7 @@ function answersOf(instances: NonNullable<Observed["instances"]>): Answers {
   return new Map(instances.flatMap(({ name, member }) => (member ? [[name, member] as const] : [])));
 }
 
-/** By itself, where nobody else has: one that does not answer is left out. */
+/** Queries the agents directly when the members reconciler has not run. Unresponsive members are omitted. */
 async function askMembers(context: Context): Promise<Answers> {
   const { kube, agents, namespace, name, observed, cluster } = context;
   const { credentials } = observed;
@@ -44,7 +44,7 @@ async function askMembers(context: Context): Promise<Answers> {
 
 interface Look {
   readonly wishes: readonly Wish[];
-  /** Instances whose volume is given up for one of another class. */
+  /** The instances whose claim is being deleted so that it can be replaced. */
   readonly exchanged: readonly string[];
 }
 
@@ -58,7 +58,7 @@ export async function lookAtVolumes(context: Context): Promise<Look> {
   const isAllowed = isWaived(cluster, "shrink");
   const looks = membersOf(cluster).map(async ({ name: instance, group, kind, ordinal }): Promise<Look> => {
     const ofInstance = names.dataVolume(instance);
-    // One that was restored may lack the label.
+    // A restored claim may lack the label.
     const listed = claims.find(({ metadata }) => metadata.name === ofInstance);
     const claim = listed ?? (await kube.get<Claim>({ ...CLAIM, namespace, name: ofInstance }));
     const member = answers.get(instance);
@@ -67,7 +67,8 @@ export async function lookAtVolumes(context: Context): Promise<Look> {
     if (volume === undefined) return { wishes: [], exchanged: isExchanged(claim, own) ? [instance] : [] };
     const movesTo = kind === "witness" ? undefined : classFor(own, volume);
     const isCopying = kind !== "witness" && member?.ready === false;
-    // The next volume has the size that is wanted.
+    // A volume that will be replaced is not expanded to the spec's size, because its replacement will have
+    // that size.
     const isLeft = movesTo !== undefined || (await isToMove(context, own, volume));
     const rule = { ...ruleOf(own.spec.storage), ...(isLeft && { sizeBytes: 0 }) };
     const wish = wishOf(volume, rule, isCopying ? dataBytes : 0);
@@ -81,7 +82,10 @@ export async function lookAtVolumes(context: Context): Promise<Look> {
   };
 }
 
-/** A growth that is due, or under way, comes first: nobody knows how much room there is before that. */
+/**
+ * A due or running expansion takes precedence over shrinking, because the free space is unknown until it
+ * finishes.
+ */
 function exchanging(found: Wish, movesTo: string | undefined, shrink: Shrink | undefined): Wish {
   const wish = { ...found, ...(movesTo !== undefined && { movesTo }) };
   if (shrink === undefined || wish.isDue || wish.waitsFor !== undefined) return wish;
@@ -91,7 +95,7 @@ function exchanging(found: Wish, movesTo: string | undefined, shrink: Shrink | u
     : { ...wish, isStuck: true, shrinks: true, waitsFor };
 }
 
-/** How full they are nobody measures: they grow by the spec alone. Pure. */
+/** The usage of extra volumes is not measured, so only the spec expands them. Pure. */
 function extraWishes(cluster: Cluster, claims: readonly Claim[]): readonly Wish[] {
   const members = membersOf(cluster).filter(({ kind }) => kind !== "witness");
   return members.flatMap(({ name: instance, group, ordinal }) =>
@@ -103,7 +107,7 @@ function extraWishes(cluster: Cluster, claims: readonly Claim[]): readonly Wish[
   );
 }
 
-/** Its StatefulSet is still to be made anew for the class that somebody has asked for. */
+/** Returns whether the StatefulSet still has to be recreated for a newly requested StorageClass. */
 async function isToMove({ kube, namespace }: Context, own: Cluster, volume: Volume): Promise<boolean> {
   const { storageClass } = own.spec.storage;
   if (storageClass === undefined || storageClass === volume.storageClass) return false;
@@ -120,8 +124,8 @@ function isExchanged(claim: Claim | undefined, { spec }: Cluster): boolean {
 }
 
 /**
- * What a new copy takes: of the primary's volume all but what a restore has put aside there. undefined =
- * nobody knows.
+ * Returns the space that a clone needs: the primary's data without any pre-restore data. Undefined if
+ * unknown.
  */
 function dataOf({ disk }: Partial<MemberStatus> = {}): number | undefined {
   return disk?.ownBytes === undefined

@@ -1,4 +1,4 @@
-/** Another StorageClass, or a smaller size: other volumes, one after the other. */
+/** A new StorageClass or a smaller size replaces the volumes one at a time. */
 import { describe, expect, test } from "vitest";
 import { describeRef, refOf, type KubeObject, type Ref } from "../../kube/objects";
 import { VOTERS } from "../../testkit/controller/playedCluster";
@@ -39,14 +39,14 @@ class World extends PlayedVolumes {
     return this.claims().map((claim) => claim?.spec?.resources?.requests?.["storage"]);
   }
 
-  /** kubectl annotate */
+  /** Simulates kubectl annotate. */
   allowShrink(): void {
     const { metadata, ...rest } = this.cluster();
     const annotations = { ...metadata.annotations, "porpoise.dev/allow": "shrink" };
     this.kube.put({ ...rest, metadata: { ...metadata, annotations } });
   }
 
-  /** GiB of data on volumes of 200. */
+  /** The data size in GiB, on volumes of 200 GiB. */
   data = 0;
 
   override answer(): void {
@@ -62,7 +62,7 @@ class World extends PlayedVolumes {
 
 const spec = (storageClass: string) => ({ storage: { storageClass } });
 
-test("each instance gets another volume, the primary last, after a hand-over, and nobody is alarmed", async () => {
+test("moves each instance to the new StorageClass without warnings, the primary last and after a switchover", async () => {
   const w = new World();
   await w.ready(spec("slow"));
   w.change(spec("fast"));
@@ -79,7 +79,7 @@ test("each instance gets another volume, the primary last, after a hand-over, an
   expect(w.cluster().status?.phase).toBe("Ready");
 });
 
-test("while one does not serve none is given up, and it is said what that waits for", async () => {
+test("deletes no claim while an instance is unhealthy, and reports the wait", async () => {
   const w = new World();
   await w.ready(spec("slow"));
   w.change(spec("fast"));
@@ -119,7 +119,7 @@ test("removing the class cancels a move and restores the volume templates", asyn
   expect(w.cluster().status?.phase).toBe("Ready");
 });
 
-test("a volume that a person has put on another class stays there", async () => {
+test("leaves a volume that was manually created on another StorageClass", async () => {
   const w = new World();
   await w.ready(spec("slow"));
   const claim = w.claim("shop-1") as Claim;
@@ -129,7 +129,7 @@ test("a volume that a person has put on another class stays there", async () => 
   expect(w.kube.find(describeRef(refOf(claim)))?.metadata.deletionTimestamp).toBeUndefined();
 });
 
-describe("a smaller size", () => {
+describe("shrinking volumes", () => {
   const sized = (size: string) => ({ storage: { size } });
 
   async function lowered(gib: number): Promise<World> {
@@ -142,14 +142,14 @@ describe("a smaller size", () => {
     return w;
   }
 
-  test("each instance gets another volume, the primary last, and then none again", async () => {
+  test("replaces each volume once, the primary's last", async () => {
     const w = await lowered(50);
     await w.settle();
     await w.settle();
     expect(w.sizes()).toEqual(["100Gi", "100Gi", "100Gi"]);
     expect(w.givenUp).toEqual(["data-shop-2-0", "data-shop-1-0", "data-shop-0-0"]);
     expect(w.events("VolumeDeleted")).toEqual([]);
-    // Somebody needs more room for a while; the annotation is still there.
+    // A user expands one volume manually while the annotation is still set.
     const claim = w.claim("shop-1") as Claim;
     const requests = { storage: "150Gi" };
     w.kube.put({ ...claim, spec: { resources: { requests } }, status: { capacity: requests } } as KubeObject);
@@ -157,7 +157,7 @@ describe("a smaller size", () => {
     expect(w.givenUp).toHaveLength(3);
   });
 
-  test("data that would fill it stay where they are, and it is said why", async () => {
+  test("keeps the volumes and reports why when the data would not fit", async () => {
     const w = await lowered(90);
     for (let run = 0; run < 8; run++) {
       await w.run();

@@ -1,8 +1,8 @@
 /**
- * Volumes cannot change their StorageClass: each instance gets another volume, one at a time, and copies the
- * others' data to it. Here only the next claim is given up, when its StatefulSet makes the next one on the
- * wanted class and everybody serves. Kubernetes keeps a claim that is in use; the rolling restart takes its
- * pod with all the care that it takes of deleted volumes, the primary last, after a hand-over.
+ * A volume's StorageClass is immutable, so each instance in turn gets a new volume and clones the data onto
+ * it. This module only deletes the next claim, once the StatefulSet's template has the new class and all
+ * members are healthy. Kubernetes keeps the claim while it is in use. The rolling restart then replaces the
+ * pod with its usual precautions for deleted volumes, the primary last and after a switchover.
  */
 import { names } from "../../api/kinds/names";
 import { parseQuantity } from "../../api/kinds/quantity";
@@ -20,8 +20,8 @@ import { isReplaced } from "./growth";
 import type { Volume } from "./volume";
 
 /**
- * The class that a volume is to be exchanged for; undefined = it stays. Only where somebody has changed the
- * spec since (template.ts): a volume that a person once put on another class by hand is no wish.
+ * Returns the StorageClass that a volume must move to, if any. Only a spec change (template.ts) triggers a
+ * move, so a volume that a user manually created on another class stays there.
  */
 export function classFor({ spec }: Cluster, { storageClass, movesTo }: Volume): string | undefined {
   const wanted = spec.storage.storageClass;
@@ -39,11 +39,14 @@ export function otherClass(set: StatefulSet, { spec: { storage } }: Cluster): st
 export interface MoveSituation {
   readonly members: Members;
   readonly exchange?: Observed["exchange"];
-  /** Another act of this run. */
+  /** A `waitsFor` phrase for another disruptive action in this reconcile. */
   readonly busy?: string;
 }
 
-/** What the next volume waits for before it is given up, as the end of a sentence; undefined = nothing. Pure. */
+/**
+ * Returns what to wait for before the instance's claim can be deleted, or undefined if that is safe now.
+ * Pure.
+ */
 export function moveWaits(
   instance: ObservedInstance,
   { members, exchange, busy }: MoveSituation,
@@ -62,7 +65,7 @@ export function moveWaits(
   return mayGo ? busy : `a majority of the voters without ${instance.name}`;
 }
 
-/** Gives up at most one claim. @returns the states, each with what it waits for */
+/** Deletes at most one claim. Returns the volume states with what each is waiting for. */
 export async function moveNext(
   context: Context,
   volumes: readonly VolumeState[],
@@ -83,16 +86,16 @@ export async function moveNext(
   );
 }
 
-/** One that only a person can help stays where it is. */
+/** A volume that needs user action is not moved. */
 const isMoving = (one: VolumeState): boolean => isReplaced(one) && one.isStuck === undefined;
 
-/** Its StatefulSet would make one that is larger than `next`. */
+/** Returns whether the StatefulSet would create a volume that is larger than the desired size. */
 function isTooLarge({ spec }: StatefulSet, next: VolumeState | undefined): boolean {
   const size = spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.["storage"];
   return next?.shrinks === true && parseQuantity(size ?? "0") > next.wantedBytes;
 }
 
-/** @returns what is to happen next */
+/** Returns what the move waits for next. */
 async function giveUp(
   context: Context,
   { name, group }: ObservedInstance,

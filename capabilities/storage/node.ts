@@ -1,7 +1,7 @@
 /**
- * A node enlarges a file system when it next looks at the pod's volumes. It does so when the pod has changed,
- * else every 60 to 90 s: on a full disk nobody could write for that long. So the pod is told, once for each
- * size, what its volume has become.
+ * The kubelet expands a file system when it next syncs the pod: when the pod changes, and otherwise every 60
+ * to 90 s. A full disk would block writes for that long, so the pod is annotated once for each new size to
+ * trigger a sync.
  */
 import { errorText } from "../../api/kinds/errorText";
 import { canonicalQuantity } from "../../api/kinds/quantity";
@@ -11,7 +11,7 @@ import type { Pod } from "../../kube/objects";
 import type { Context } from "../run/context";
 import type { Volume } from "./volume";
 
-/** What is written on each pod whose node has still something to do. Pure. */
+/** Returns the annotation for each instance that has a pending file system resize. Pure. */
 export function notesFor(volumes: readonly Volume[]): ReadonlyMap<string, string> {
   const waiting = volumes.filter(({ waitsForNode }) => waitsForNode);
   const notes = new Map<string, string>();
@@ -23,7 +23,7 @@ export function notesFor(volumes: readonly Volume[]): ReadonlyMap<string, string
   return notes;
 }
 
-/** The node comes by itself, too: whatever fails here is no failure of the growth. */
+/** Failures are only logged, because the kubelet's periodic sync completes the expansion anyway. */
 export async function callNodes(
   { kube, namespace, log }: Pick<Context, "kube" | "namespace" | "log">,
   volumes: readonly Volume[],

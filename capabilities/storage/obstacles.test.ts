@@ -1,4 +1,4 @@
-/** What is asked before volumes grow, and in which order they do. */
+/** Tests the checks before a volume expansion, and the order of expansions. */
 import { expect, test } from "vitest";
 import { admitted, type ResourceQuota, type StorageClass } from "./obstacles";
 import type { Wish } from "./wish";
@@ -27,12 +27,12 @@ const told = (wishes: readonly Wish[]): string[] =>
   wishes.map(({ volume, isDue, waitsFor }) => `${volume.instance} ${isDue ? "grows" : waitsFor}`);
 const ALL = ["shop-0", "shop-1", "shop-2"];
 
-test("nothing known is in the way of nobody", () => {
+test("expands all volumes when no StorageClasses or quotas are known", () => {
   const wishes = ALL.map((name) => due(name));
   expect(told(admitted(wishes, { classes: [], quotas: [] }))).toEqual(ALL.map((name) => `${name} grows`));
 });
 
-test("a class that cannot expand", () => {
+test("blocks a volume whose StorageClass does not allow expansion", () => {
   const [first] = admitted([due("shop-0")], { classes: [fast(false)], quotas: [] });
   expect(told(first ? [first] : [])).toEqual([
     "shop-0 StorageClass fast to allow expansion (allowVolumeExpansion)",
@@ -40,7 +40,7 @@ test("a class that cannot expand", () => {
   expect(first?.isStuck).toBe(true);
 });
 
-test("a quota for two of three: none begins", () => {
+test("expands no volume when the quota covers only two of three", () => {
   const quotas = [quota({ "requests.storage": "50Gi" }, { "requests.storage": "30Gi" })];
   const wishes = ALL.map((name) => due(name));
   const why = "ResourceQuota storage to be raised: 20Gi are left, 30Gi are needed";
@@ -49,7 +49,7 @@ test("a quota for two of three: none begins", () => {
   );
 });
 
-test("full volumes come first, the fullest before the others, and each by itself", () => {
+test("reserves quota for full volumes individually, the fullest first", () => {
   const quotas = [
     quota(
       {

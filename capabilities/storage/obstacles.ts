@@ -1,6 +1,6 @@
 /**
- * What is asked before a volume is to grow: its StorageClass and the namespace's quotas. So a growth that
- * cannot succeed is not begun, and one for all volumes does not end half way. Pure.
+ * Checks StorageClasses and ResourceQuotas before volumes are expanded, so that an impossible expansion is
+ * not started and a cluster-wide one does not stop halfway. Pure.
  */
 import { canonicalQuantity, formatQuantity, parseQuantity } from "../../api/kinds/quantity";
 import type { KubeObject } from "../../kube/objects";
@@ -18,13 +18,13 @@ export interface ResourceQuota extends KubeObject {
   };
 }
 
-/** What could not be read is empty, and stops nobody: the API server has the last word. */
+/** A list that could not be read is empty and blocks nothing. The API server enforces the limits anyway. */
 export interface Surroundings {
   readonly classes: readonly StorageClass[];
   readonly quotas: readonly ResourceQuota[];
 }
 
-/** The wishes, with those that are due now in the order in which they are to be carried out. */
+/** Marks the plans that a limit blocks, and returns all plans with the due ones in execution order. */
 export function admitted(wishes: readonly Wish[], { classes, quotas }: Surroundings): readonly Wish[] {
   const possible = wishes.map((wish) => (wish.isDue ? withClass(wish, classes) : wish));
   const due = possible.filter(({ isDue }) => isDue);
@@ -49,10 +49,10 @@ function withClass(wish: Wish, classes: readonly StorageClass[]): Wish {
   return held(wish, `StorageClass ${found.metadata.name} to allow expansion (allowVolumeExpansion)`);
 }
 
-/** What a quota still gives, and to whom. */
+/** The storage that remains under one quota limit. */
 interface Bound {
   readonly quota: string;
-  /** Absent = of every class. */
+  /** Absent if the limit applies to all classes. */
   readonly storageClass?: string;
   leftBytes: number;
 }
@@ -60,7 +60,7 @@ interface Bound {
 const OF_ALL = "requests.storage";
 const OF_CLASS = `.storageclass.storage.k8s.io/${OF_ALL}`;
 
-/** None of a quota that counts only some objects: which ones, the API server knows. */
+/** Ignores scoped quotas, because only the API server knows which objects they cover. */
 function boundsOf({ metadata, spec, status }: ResourceQuota): Bound[] {
   if (spec?.scopeSelector !== undefined || (spec?.scopes ?? []).length > 0) return [];
   return Object.entries(status?.hard ?? {}).flatMap(([name, hard]) => {
@@ -71,7 +71,7 @@ function boundsOf({ metadata, spec, status }: ResourceQuota): Bound[] {
   });
 }
 
-/** All of them, or none: half of a change of the spec helps nobody. */
+/** Reserves quota for all of the plans or for none, because a partly applied spec change is of no use. */
 function withQuota(wishes: readonly Wish[], bounds: readonly Bound[]): readonly Wish[] {
   const needs = bounds.map((bound) => {
     const own = wishes.filter(({ volume }) => [undefined, volume.storageClass].includes(bound.storageClass));

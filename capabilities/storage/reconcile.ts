@@ -1,7 +1,6 @@
 /**
- * Looks at every volume and asks for the growth that is due. It waits for nobody: not for a rollout, a member
- * that does not serve, a feature that fails or an object that is paused. A primary without room is the outage
- * itself.
+ * Checks every volume and requests the expansions that are due. It does not wait for a rollout, an unhealthy
+ * member, a failing reconciler or a paused cluster, because a full disk on the primary is an outage.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
 import { WITNESS } from "../../api/kinds/members";
@@ -22,7 +21,8 @@ import { isFolder, type Claim, type Volume } from "./volume";
 import { ruleOf, type Wish } from "./wish";
 
 export async function reconcileStorage(context: Context): Promise<Partial<Observed>> {
-  // Paused, refused, or nobody has looked at the pods: what is full grows all the same, and nothing else.
+  // If the cluster is paused or invalid, or its pods were not observed, only nearly full volumes are
+  // expanded.
   const isHeld = context.observed.instances === undefined;
   const { wishes: all, exchanged } = await lookAtVolumes(context);
   const wishes = all.map((wish) => (isHeld && !wish.isUrgent ? { ...wish, isDue: false } : wish));
@@ -51,7 +51,7 @@ export async function reconcileStorage(context: Context): Promise<Partial<Observ
   return { ...found, volumes: await moveNext(context, found.volumes) };
 }
 
-/** What the spec asks for now: a smaller size is a wish only where it asked for more before. */
+/** Records the spec's size on each claim. A volume shrinks only if the spec previously requested more. */
 async function noteSizes({ kube, namespace, cluster }: Context, volumes: readonly Volume[]): Promise<void> {
   const isAllowed = isWaived(cluster, "shrink");
   const notes = volumes.map(async (volume) => {
@@ -64,10 +64,9 @@ async function noteSizes({ kube, namespace, cluster }: Context, volumes: readonl
   await Promise.all(notes);
 }
 
-/** Any of them. */
 const growsByItself = ({ spec }: Cluster): boolean => ruleOf(spec.storage).autoGrow !== undefined;
 
-/** What we may not read stops nobody. */
+/** A list that the controller may not read blocks nothing. */
 async function readSurroundings({ kube, namespace }: Context): Promise<Surroundings> {
   const [classes, quotas] = await Promise.all([
     kube.list<StorageClass>({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass" }).catch(() => []),
@@ -87,7 +86,7 @@ async function grow({ kube, namespace, log }: Context, { volume, wantedBytes }: 
   const annotations = totalBytes === undefined ? undefined : { [ANNOTATION.grownFrom]: String(totalBytes) };
   const storage = canonicalQuantity(wantedBytes);
   await kube.patch<Claim>(ref, {
-    // Somebody who enlarges it by hand at this moment may want more.
+    // The resourceVersion protects a concurrent manual expansion, which may request more.
     metadata: { resourceVersion: volume.resourceVersion, ...(annotations && { annotations }) },
     spec: { resources: { requests: { storage } } },
   });
@@ -95,7 +94,7 @@ async function grow({ kube, namespace, log }: Context, { volume, wantedBytes }: 
   return { found: { waitsFor: "its storage to enlarge it" } };
 }
 
-/** What will be refused again is a state that a person reads; the rest is tried again soon. */
+/** A permanent rejection is reported in the status. Other errors are retried soon. */
 function refused(error: unknown): Outcome {
   const lasting = refusalOf([error]);
   if (!lasting) return { error, found: { waitsFor: "the API server" } };

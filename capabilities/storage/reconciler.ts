@@ -1,14 +1,17 @@
-/** The size of the volumes: the one writer of what their claims ask for. */
+/** Manages volume sizes. No other reconciler changes the size that a claim requests. */
 import type { Reconciler } from "../run/reconciler";
 import { whileRunning } from "../run/status/facts";
 import { growing, growthEvents, volumesShown } from "./growth";
 import { storageHealthy } from "./healthy";
 import { reconcileStorage } from "./reconcile";
 
-/** The members' figures are some seconds old; a disk that fills quickly is to be seen in time. */
+/**
+ * Short enough to catch a disk that fills quickly, given that the members' measurements are already seconds
+ * old.
+ */
 const GROWING_MS = 5_000;
 
-/** Comes after members: how full a volume is, its own member says. */
+/** Runs after the members reconciler, because each member reports its own disk usage. */
 export const storageReconciler: Reconciler = {
   name: "storage",
   rights: [
@@ -48,7 +51,7 @@ export const storageReconciler: Reconciler = {
     return volumes ? { volumes: [...volumes] } : {};
   },
   events: growthEvents,
-  // While nothing else is done with the cluster, nobody else looks at how full they are.
+  // While the cluster is otherwise not being reconciled, nothing else polls its disk usage.
   comeAgainMs: (_, { volumes = [], growsWhileHeld = false }) =>
     growsWhileHeld || volumes.some(({ waitsFor, isStuck }) => waitsFor !== undefined && !isStuck)
       ? GROWING_MS

@@ -1,29 +1,29 @@
 /**
- * Smaller volumes. Kubernetes makes none smaller: the instance gets another one, as for another StorageClass
- * (move.ts). That must be somebody's wish. A volume may be larger than the spec says because a person or
- * autoGrow has enlarged it: so each claim has a note of the size that the spec last asked of it. Only where
- * the spec asks for less than that, and `porpoise.dev/allow: shrink` is there, the volume is given up. Pure.
+ * Kubernetes cannot shrink a volume, so the instance gets a new one, as for a StorageClass change (move.ts).
+ * That requires an explicit request. A volume can exceed the spec because a user or autoGrow expanded it, so
+ * each claim records the size that the spec last requested. The volume is replaced only if the spec now
+ * requests less and `porpoise.dev/allow: shrink` is set. Pure.
  */
 import { formatQuantity } from "../../api/kinds/quantity";
 import { SHRUNK_FILL } from "../../api/plan/growth";
 import type { Volume } from "./volume";
 
 export interface ShrinkRule {
-  /** What the spec asks for now. */
+  /** The size that the spec currently requests. */
   readonly sizeBytes: number;
-  /** The annotation is there. */
+  /** Whether `porpoise.dev/allow: shrink` is set. */
   readonly isAllowed: boolean;
-  /** What a copy of the data takes; undefined = nobody knows. */
+  /** The space that a clone of the data needs, if known. */
   readonly dataBytes: number | undefined;
 }
 
 export interface Shrink {
   readonly toBytes: number;
-  /** Why it cannot be now, as the end of a sentence "waits for". */
+  /** Set if the volume cannot shrink yet. */
   readonly waitsFor?: string;
 }
 
-/** Whether the volume is to be exchanged for a smaller one. */
+/** Returns undefined unless the volume should be replaced by a smaller one. */
 export function shrinkOf(volume: Volume, rule: ShrinkRule): Shrink | undefined {
   const { sizeBytes, isAllowed, dataBytes } = rule;
   if (!isAllowed || !isLowered(volume, sizeBytes)) return undefined;
@@ -41,8 +41,8 @@ const isLowered = ({ specBytes, hasBytes }: Volume, sizeBytes: number): boolean 
   specBytes !== undefined && specBytes > sizeBytes && hasBytes > sizeBytes;
 
 /**
- * The note that the claim is to have; undefined = it stays as it is. It keeps the former size until the
- * volume is exchanged.
+ * Returns the size to record on the claim, or undefined to leave it unchanged. A shrinking volume keeps the
+ * previous size until it is replaced.
  */
 export function noteFor(
   volume: Volume,

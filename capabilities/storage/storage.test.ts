@@ -1,4 +1,4 @@
-/** Volumes of a whole cluster: by the spec, and before they are full, whatever else is wrong. */
+/** Tests volume expansion by the spec and by autoGrow through complete reconciles. */
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../kube/objects";
@@ -12,7 +12,7 @@ interface Claim extends KubeObject {
   readonly spec?: { readonly resources: { readonly requests: Readonly<Record<string, string>> } };
 }
 
-/** Kubernetes refuses to enlarge these volumes. */
+/** Rejects the expansion of the claims in `refuses`. */
 class StubbornKube extends FakeKube {
   readonly refuses = new Set<string>();
 
@@ -43,7 +43,7 @@ class World extends PlayedCluster {
     );
   }
 
-  /** How much of its file system each member says is in use, in GiB. */
+  /** Sets the disk usage that each member reports, in GiB. */
   fill(used: Readonly<Record<string, number>>, total = 10): void {
     for (const [name, bytes] of Object.entries(used)) {
       const member = this.agents.members.get(name);
@@ -52,7 +52,7 @@ class World extends PlayedCluster {
     }
   }
 
-  /** Nobody leads, and nobody serves. */
+  /** Leaves the cluster without a primary or any ready member. */
   orphan(): void {
     for (const [name, member] of this.agents.members)
       this.agents.members.set(name, { ...member, role: "replica", ready: false, mysqld: "down" });
@@ -71,8 +71,8 @@ const world = async (spec: MySQLClusterSpec = {}): Promise<World> => {
   return made;
 };
 
-describe("by the spec", () => {
-  test("all grow online, no pod is touched, and the status tells how far they are", async () => {
+describe("expansion by spec.storage.size", () => {
+  test("expands all volumes online without restarting pods, and reports progress", async () => {
     const w = await world();
     w.change({ storage: { size: "20Gi" } });
     w.serve(VOTERS);
@@ -89,7 +89,7 @@ describe("by the spec", () => {
     expect(w.deleted("Pod")).toEqual([]);
   });
 
-  test("what refuses one holds up no other, and is told", async () => {
+  test("reports a rejected expansion and still expands the other volumes", async () => {
     const w = await world();
     w.kube.refuses.add("data-shop-1-0");
     w.change({ storage: { size: "20Gi" } });
@@ -106,7 +106,7 @@ describe("by the spec", () => {
     expect(w.asked()[1]).toBe("20Gi");
   });
 
-  test("an instance whose agent is silent grows like the others", async () => {
+  test("expands the volume of an instance whose agent is unresponsive", async () => {
     const w = await world();
     w.change({ storage: { size: "20Gi" } });
     w.serve(VOTERS);
@@ -115,7 +115,7 @@ describe("by the spec", () => {
     expect(w.asked()).toEqual(["20Gi", "20Gi", "20Gi"]);
   });
 
-  test("one that somebody has enlarged by hand stays as it is", async () => {
+  test("leaves a manually expanded volume unchanged", async () => {
     const w = await world();
     const name = "data-shop-0-0";
     const ref = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace: "retail", name };
@@ -126,10 +126,10 @@ describe("by the spec", () => {
   });
 });
 
-describe("by itself", () => {
+describe("expansion by autoGrow", () => {
   const spec = { storage: { autoGrow: { max: "100Gi" } } };
 
-  test("before it is full, one at a time, and never by figures from before the last growth", async () => {
+  test("expands only the volume that is filling up, and ignores measurements from before its last expansion", async () => {
     const w = await world(spec);
     w.fill({ "shop-0": 8.5, "shop-1": 7 });
     await w.run();
@@ -154,7 +154,7 @@ describe("by itself", () => {
       (w) => void w.kube.refused.add("ConfigMap retail/shop-config"),
     ],
     ["while a rollout waits", (w) => w.change({ ...spec, config: { innodb_page_cleaners: 2 } })],
-  ])("%s", async (_, disturb) => {
+  ])("expands a full volume %s", async (_, disturb) => {
     const w = await world(spec);
     disturb(w);
     w.fill({ "shop-0": 10 });
@@ -162,14 +162,14 @@ describe("by itself", () => {
     expect(w.asked()[0]).toBe("13Gi");
   });
 
-  test("paused, it grows by nothing else", async () => {
+  test("is the only expansion that a paused cluster performs", async () => {
     const w = await world();
     w.change({ storage: { size: "20Gi" }, paused: true });
     await w.run();
     expect(w.asked()).toEqual(["10Gi", "10Gi", "10Gi"]);
   });
 
-  test("at max a person reads what to do", async () => {
+  test("reports a remedy when a volume reaches autoGrow.max", async () => {
     const w = await world({ storage: { autoGrow: { max: "10Gi" } } });
     w.fill({ "shop-0": 9 });
     await w.run();
@@ -179,12 +179,12 @@ describe("by itself", () => {
   });
 });
 
-describe("the template of the next volume", () => {
+describe("volume claim templates", () => {
   const size = (w: World, name: string) =>
     w.kube.find<{ spec: { volumeClaimTemplates: Claim[] } } & KubeObject>(`StatefulSet retail/${name}`)?.spec
       .volumeClaimTemplates[0]?.spec?.resources.requests["storage"];
 
-  test("follows the volumes by another StatefulSet, one at a time, and no pod goes", async () => {
+  test("are updated by recreating one StatefulSet at a time, without deleting pods", async () => {
     const w = await world();
     w.change({ storage: { size: "20Gi" } });
     w.serve(VOTERS);
@@ -204,7 +204,7 @@ describe("the template of the next volume", () => {
     expect([...w.deleted("Pod"), ...w.deleted("PersistentVolumeClaim")]).toEqual([]);
   });
 
-  test("no StatefulSet goes while Kubernetes would take its volume along", async () => {
+  test("are not updated while deleting the StatefulSet would also delete its volume", async () => {
     const deletion = { volumes: "delete" } as const;
     const w = await world({ deletion });
     const name = "data-shop-0-0";
@@ -223,7 +223,7 @@ describe("the template of the next volume", () => {
     expect(w.kube.calls).toContain("release StatefulSet retail/shop-0");
   });
 
-  test("a new instance has room for the data of a volume that has grown by itself", async () => {
+  test("give a new instance the size that autoGrow has reached", async () => {
     const spec = { storage: { autoGrow: { max: "100Gi" } } };
     const w = await world(spec);
     w.fill({ "shop-0": 9.9 });

@@ -1,7 +1,7 @@
 /**
- * A StatefulSet makes its next volume by a template that Kubernetes lets nobody change. So where the volumes
- * have grown beyond it, or are to be of another class, the StatefulSet is made anew without its pod, which
- * runs on and belongs to the next one (instances/statefulset.ts). Nobody waits for a template that is behind.
+ * A StatefulSet's volume claim template is immutable. When the volumes outgrow it or need another class, the
+ * StatefulSet is recreated. Its pod keeps running and is adopted by the new one (instances/statefulset.ts).
+ * An outdated template blocks nothing.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
@@ -15,7 +15,7 @@ import type { VolumeState } from "../run/observed";
 import { otherClass, templateClassOf } from "./move";
 import { refOf, type KubeObject, type StatefulSet } from "../../kube/objects";
 
-/** Lets go of one a run. Comes after the volumes were looked at. */
+/** Recreates at most one StatefulSet per reconcile. Call this after observing the volumes. */
 export async function renewTemplates(context: Context, volumes: readonly VolumeState[]): Promise<void> {
   const { cluster, kube, namespace, observed, members, disruption } = context;
   if (isStopped(cluster) || !members.leader) return;
@@ -64,7 +64,7 @@ async function renewTemplate(
 const isMarkedForMove = ({ metadata }: KubeObject): boolean =>
   metadata.annotations?.[ANNOTATION.movesTo] !== undefined;
 
-/** What somebody asked of its StatefulSet, or of its pod, would be forgotten. */
+/** Recreating the StatefulSet of a busy instance would lose pending requests for it or its pod. */
 const isAtRest = ({
   wanted,
   kind,

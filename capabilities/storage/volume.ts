@@ -1,4 +1,4 @@
-/** An instance's volume as its claim and its own agent describe it. Pure. */
+/** Describes an instance's volume from its claim and its agent's report. Pure. */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { GroupName } from "../../api/kinds/members";
@@ -9,34 +9,34 @@ import type { Built } from "../../kube/objects";
 export type Claim = Built<V1PersistentVolumeClaim>;
 
 export interface Volume {
-  /** Of the claim. */
+  /** The claim's name. */
   readonly name: string;
   readonly resourceVersion?: string;
   readonly instance: string;
   readonly group: GroupName;
-  /** Its name in `spec.storage.extra`; absent = it holds the data. */
+  /** The volume's name in `spec.storage.extra`. Absent for the data volume. */
   readonly extra?: string;
   readonly storageClass?: string;
-  /** What the claim asks for, and what there is. */
+  /** `askedBytes` is the claim's request, and `hasBytes` is its capacity. */
   readonly askedBytes: number;
   readonly hasBytes: number;
-  /** The driver will not do what is asked, however often it is tried: its own words. */
+  /** The driver's message if it has permanently rejected the expansion. */
   readonly refused?: string;
-  /** The last try failed, and there will be another. */
+  /** The error of the last expansion attempt, which will be retried. */
   readonly failed?: string;
-  /** The disk has grown, and the node has still to enlarge the file system. */
+  /** The disk is expanded, but the node has not resized the file system yet. */
   readonly waitsForNode?: true;
-  /** Bytes of the file system when its last growth was asked for. */
+  /** The file system's size when the last expansion was requested. */
   readonly grownFromBytes?: number;
-  /** What the spec last asked of it; absent = nobody has noted that yet. */
+  /** The size that the spec last requested, if recorded. */
   readonly specBytes?: number;
-  /** Somebody has asked for another StorageClass: this one. */
+  /** The StorageClass that the volume is marked to move to. */
   readonly movesTo?: string;
-  /** The member's own figures; absent = nobody knows, which is no reason to act. */
+  /** The disk usage that the member reports. Unknown usage never triggers an action. */
   readonly disk?: MemberStatus["disk"];
 }
 
-/** Whose volume it is, and what that one says of it. */
+/** The instance that uses a volume, and the disk usage that it reports. */
 export interface Owner {
   readonly instance: string;
   readonly group: GroupName;
@@ -44,7 +44,7 @@ export interface Owner {
   readonly disk?: MemberStatus["disk"];
 }
 
-/** undefined = there is nothing yet, or not for long: such a claim cannot be changed. */
+/** Returns undefined for a claim that is unbound or being deleted, because it cannot be resized. */
 export function volumeOf(claim: Claim, owner: Owner): Volume | undefined {
   const { metadata, spec, status } = claim;
   const [asked, has] = [spec?.resources?.requests?.["storage"], status?.capacity?.["storage"]];
@@ -70,13 +70,13 @@ function noted({ resourceVersion, annotations }: Claim["metadata"]): Partial<Vol
   };
 }
 
-/** Of a note on a claim; undefined = there is none that can be read. */
+/** Returns undefined if the annotation is missing or invalid. */
 export function notedBytes(text: string | undefined): number | undefined {
   const isSize = text !== undefined && exactQuantity(text) !== undefined;
   return isSize ? parseQuantity(text) : undefined;
 }
 
-/** The conditions and states that Kubernetes keeps of an expansion. */
+/** Reads the conditions and states that Kubernetes records for an expansion. */
 function troubleOf({ status }: Claim): Pick<Volume, "refused" | "failed" | "waitsForNode"> {
   const isOn = (wanted: string) =>
     status?.conditions?.find((one) => one.type === wanted && one.status === "True");
@@ -89,13 +89,12 @@ function troubleOf({ status }: Claim): Pick<Volume, "refused" | "failed" | "wait
 }
 
 /**
- * A folder of the node's disk (local-path, hostPath) has no size of its own: its file system is larger than
- * what was asked for, and a larger claim gives it no room.
+ * A directory on the node's disk (local-path, hostPath) has no size of its own. Its file system is larger
+ * than the request, and expanding the claim adds no space.
  */
 export function isFolder({ disk, hasBytes, askedBytes }: Volume): boolean {
   return disk !== undefined && disk.totalBytes > 1.2 * Math.max(hasBytes, askedBytes);
 }
 
-/** What is in use of the file system. */
 export const usedBytes = ({ freeBytes, totalBytes }: NonNullable<Volume["disk"]>): number =>
   totalBytes - freeBytes;

@@ -1,11 +1,11 @@
-/** How large a volume is to be: by the spec, by its own room, by what a person has done, by what its storage does. */
+/** Tests how the spec, disk usage, manual changes and driver errors determine a volume's size. */
 import { expect, test } from "vitest";
 import type { Volume } from "./volume";
 import { ruleOf, wishOf, type Wish } from "./wish";
 
 const GI = 2 ** 30;
 
-/** Sizes in GiB. `used`: of a file system that is a little smaller than the volume, as they are. */
+/** Sizes are in GiB. As on real volumes, the file system defaults to slightly less than the capacity. */
 interface Case {
   readonly has: number;
   readonly asked?: number;

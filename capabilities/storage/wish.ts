@@ -1,7 +1,7 @@
 /**
- * How large a volume is to be, and whether that is to be asked for now. A size that a person, or autoGrow,
- * has given it counts as much as the spec's: no volume is made smaller. Only a size that the storage refuses
- * may be taken back, down to what the volume has. Pure.
+ * Computes a volume's desired size and whether to request it now. A size set by a user or by autoGrow counts
+ * as much as the spec's, so no volume is made smaller here. Only a request that the storage has rejected can
+ * be lowered, down to the current capacity. Pure.
  */
 import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
 import type { DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -10,10 +10,10 @@ import { isFolder, usedBytes, type Volume } from "./volume";
 const MI = 1024 ** 2;
 const GI = 1024 ** 3;
 
-/** spec.storage as it holds for a volume. */
+/** The parts of spec.storage that determine a volume's size. */
 export interface SizeRule {
   readonly sizeBytes: number;
-  /** Absent = off. */
+  /** Absent if autoGrow is disabled. */
   readonly autoGrow?: { readonly at: number; readonly by: string; readonly maxBytes: number };
 }
 
@@ -27,27 +27,27 @@ export function ruleOf({ size, autoGrow }: DefaultedMySQLClusterSpec["storage"])
 export interface Wish {
   readonly volume: Volume;
   readonly wantedBytes: number;
-  /** It is full, or soon will be: it goes before all others. */
+  /** The volume is full or nearly full, so it takes priority. */
   readonly isUrgent: boolean;
-  /** The claim is to ask for `wantedBytes` now. */
+  /** The claim should request `wantedBytes` now. */
   readonly isDue: boolean;
-  /** What it waits for, as the end of a sentence; absent = it has what is wanted. */
+  /** What the volume is waiting for. Absent if it has its desired size. */
   readonly waitsFor?: string;
-  /** Only a person can end that. */
+  /** The wait needs user action. */
   readonly isStuck?: true;
-  /** Its instance gets another volume, of this StorageClass. */
+  /** The volume will be replaced by one of this StorageClass. */
   readonly movesTo?: string;
-  /** Its instance gets a smaller one. */
+  /** The volume will be replaced by a smaller one. */
   readonly shrinks?: true;
-  /** It is as large as autoGrow may make it, and should be larger. */
+  /** The volume needs more space but has reached autoGrow.max. */
   readonly isAtMax?: true;
 }
 
-/** `dataBytes`: what a copy that it still has to take will need. */
+/** `dataBytes` is the space needed by a clone that the volume has yet to receive. */
 export function wishOf(volume: Volume, rule: SizeRule, dataBytes = 0): Wish {
   const { askedBytes, hasBytes, refused } = volume;
   const isGrowing = refused === undefined && askedBytes > hasBytes;
-  // One growth at a time: until it is done nobody knows how much room there is.
+  // Expansions run one at a time, because the free space is unknown until one finishes.
   const room = isGrowing ? undefined : roomFor(volume, rule.autoGrow, dataBytes);
   const bounded = room === undefined ? 0 : Math.min(room, rule.autoGrow?.maxBytes ?? 0);
   const asked = Math.max(rule.sizeBytes, bounded, hasBytes);
@@ -58,7 +58,7 @@ export function wishOf(volume: Volume, rule: SizeRule, dataBytes = 0): Wish {
   };
   if (isGrowing) return { ...wish, isDue: false, ...growthOf(volume) };
   if (wantedBytes === hasBytes) return { ...wish, isDue: false };
-  // The same size again would be refused again.
+  // The same size would be rejected again.
   if (wantedBytes === askedBytes)
     return { ...wish, isDue: false, isStuck: true, waitsFor: refusalOf(volume) };
   return { ...wish, isDue: true };
@@ -67,20 +67,23 @@ export function wishOf(volume: Volume, rule: SizeRule, dataBytes = 0): Wish {
 const refusalOf = ({ askedBytes, refused = "" }: Volume): string =>
   `its storage, which refuses ${formatQuantity(askedBytes)}: ${refused}`;
 
-/** What a growth that was asked for waits for. */
+/** Returns what a requested expansion is waiting for. */
 function growthOf({ failed, waitsForNode }: Volume): Pick<Wish, "waitsFor" | "isStuck"> {
   if (failed !== undefined) return { waitsFor: `its storage, which tries again: ${failed}`, isStuck: true };
   return { waitsFor: waitsForNode ? "its node to enlarge the file system" : "its storage to enlarge it" };
 }
 
-/** The size by which the volume has room again; undefined = it has, or nobody knows. */
+/**
+ * Returns the size that restores enough free space, or undefined if there is enough or the usage is unknown.
+ */
 function roomFor(volume: Volume, auto: SizeRule["autoGrow"], dataBytes: number): number | undefined {
   const { disk, hasBytes, grownFromBytes = 0 } = volume;
-  // Figures from before the last growth would ask for another one.
+  // A measurement from before the last expansion would trigger another one.
   if (!auto || !disk || isFolder(volume) || disk.totalBytes <= grownFromBytes) return undefined;
   const used = Math.max(usedBytes(disk), dataBytes);
   if (used < auto.at * disk.totalBytes) return undefined;
-  // After one step there is room, however full it is: some storage grows once in hours.
+  // One step must be enough however full the volume is, because some providers allow only one expansion every
+  // few hours.
   const enough = (used / auto.at / disk.totalBytes) * hasBytes;
   return rounded(Math.max(hasBytes + stepOf(auto.by, hasBytes), enough));
 }
@@ -88,7 +91,7 @@ function roomFor(volume: Volume, auto: SizeRule["autoGrow"], dataBytes: number):
 const stepOf = (by: string, hasBytes: number): number =>
   by.endsWith("%") ? (hasBytes * Number.parseInt(by, 10)) / 100 : parseQuantity(by);
 
-/** Up to what people write, and what most storage can give. */
+/** Rounds up to a size that is readable and that most providers can allocate. */
 function rounded(bytes: number): number {
   const unit = bytes >= 10 * GI ? GI : MI;
   return Math.ceil(bytes / unit) * unit;
