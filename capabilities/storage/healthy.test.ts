@@ -28,29 +28,37 @@ function told(total: number, free: number, own?: number, former?: number): strin
   return status.conditions?.find(({ type }) => type === "StorageHealthy")?.message;
 }
 
-const ENLARGE = "Make room (data, binlog_expire_logs_seconds), or raise spec.storage.size.";
+const ENLARGE = "Delete data, lower binlog_expire_logs_seconds, or raise spec.storage.size.";
 
 test.each([
-  ["its own, filled by its data", told(10, 1, 8.5), `Volumes in use: shop-0 90 %. ${ENLARGE}`],
   [
-    "its own, of a release that does not tell its data",
+    "a dedicated volume that is filled by the instance's data",
+    told(10, 1, 8.5),
+    `Disk space is low: shop-0 is 90% full. ${ENLARGE}`,
+  ],
+  [
+    "a dedicated volume whose agent reports no data size",
     told(10, 1),
-    `Volumes in use: shop-0 90 %. ${ENLARGE}`,
+    `Disk space is low: shop-0 is 90% full. ${ENLARGE}`,
   ],
-  ["enlarged by hand, and filled again", told(50, 5, 44), `Volumes in use: shop-0 90 %. ${ENLARGE}`],
   [
-    "half of it by data from before a restore",
+    "a manually expanded volume that has filled up again",
+    told(50, 5, 44),
+    `Disk space is low: shop-0 is 90% full. ${ENLARGE}`,
+  ],
+  [
+    "a volume that holds pre-restore data",
     told(10, 1, 8.5, 4),
-    `Volumes in use: shop-0 90 %. 4Gi of shop-0 are data from before a restore: conclude the MySQLRestore. ${ENLARGE}`,
+    `Disk space is low: shop-0 is 90% full. shop-0 holds 4Gi of pre-restore data. Set spec.conclude on the MySQLRestore to free space. ${ENLARGE}`,
   ],
   [
-    "a folder of the node's disk, filled by others",
+    "a shared disk that is filled by other data",
     told(250, 25, 1.1),
-    "The volume of shop-0 is a folder of a disk of 250Gi, of which 90 % are in use, 1.1Gi by shop-0. Make room on node2: a larger claim gives none.",
+    "The volume of shop-0 is a directory on a shared 250Gi disk that is 90% full (shop-0 uses 1.1Gi). Free up space on node node2. Expanding the claim will not help.",
   ],
   [
-    "the same, of a release that does not tell its data",
+    "a shared disk whose agent reports no data size",
     told(250, 25),
-    "The volume of shop-0 is a folder of a disk of 250Gi, of which 90 % are in use; it asked for 10Gi. Make room on node2: a larger claim gives none.",
+    "The volume of shop-0 is a directory on a shared 250Gi disk that is 90% full (the claim requests 10Gi). Free up space on node node2. Expanding the claim will not help.",
   ],
 ])("StorageHealthy gives the remedy for %s", (_, found, message) => expect(found).toBe(message));

@@ -45,7 +45,8 @@ export function storageHealthy(facts: Facts): Finding {
     .sort((a, b) => b.percent - a.percent);
   const failed = (observed.volumes ?? []).filter((state) => isOverdue(state, facts));
   const [worst] = tight;
-  if (worst === undefined && failed.length === 0) return good("StorageHealthy", "Every volume has room.");
+  if (worst === undefined && failed.length === 0)
+    return good("StorageHealthy", "All volumes have enough free space.");
   const others = tight.filter(isFilledByOthers);
   const own = tight.filter((volume) => !others.includes(volume));
   const growth = failed.length > 0 ? failed : (observed.volumes ?? []).filter((one) => isGrowing(one, facts));
@@ -97,38 +98,35 @@ function isFilledByOthers({ percent, totalBytes, ownBytes, claimBytes, state, in
 
 function ownText(volumes: readonly Volume[], { cluster }: Facts): string[] {
   if (volumes.length === 0) return [];
-  const which = volumes.map(({ name, percent }) => `${name} ${percent} %`).join(", ");
+  const which = volumes.map(({ name, percent }) => `${name} is ${percent}% full`).join(", ");
   const former = volumes.flatMap(formerText).join("");
   const atMax = volumes.filter(({ state }) => state?.isAtMax).map(({ name }) => name);
   const { max = "" } = cluster.spec.storage.autoGrow ?? {};
   const limit =
-    atMax.length === 0 ? "" : ` ${atMax.join(", ")} grew to spec.storage.autoGrow.max, ${max}: raise it.`;
+    atMax.length === 0
+      ? ""
+      : ` ${atMax.join(", ")} reached spec.storage.autoGrow.max (${max}). Raise that limit.`;
   const isHelped = volumes.every(({ state }) => state?.waitsFor !== undefined);
   const larger = volumes.some(({ inPod }) => inPod !== undefined)
-    ? "or make a cluster with a larger spec.storage.emptyDir.sizeLimit"
+    ? "or create a cluster with a larger spec.storage.emptyDir.sizeLimit"
     : "or raise spec.storage.size";
-  const advice = ` Make room (data, binlog_expire_logs_seconds), ${larger}.`;
-  return [`Volumes in use: ${which}.${former}${limit}${isHelped || limit !== "" ? "" : advice}`];
+  const advice = ` Delete data, lower binlog_expire_logs_seconds, ${larger}.`;
+  return [`Disk space is low: ${which}.${former}${limit}${isHelped || limit !== "" ? "" : advice}`];
 }
 
 const formerText = ({ name, formerBytes }: Volume): string[] =>
   formerBytes === undefined
     ? []
     : [
-        ` ${formatQuantity(formerBytes)} of ${name} are data from before a restore: conclude the MySQLRestore.`,
+        ` ${name} holds ${formatQuantity(formerBytes)} of pre-restore data. Set spec.conclude on the MySQLRestore to free space.`,
       ];
 
 function othersText({ name, node, percent, totalBytes, ownBytes, claimBytes, inPod }: Volume): string {
-  const disk = `a folder of a disk of ${formatQuantity(totalBytes)}, of which ${percent} % are in use`;
-  const part =
-    ownBytes === undefined
-      ? `; it asked for ${formatQuantity(claimBytes)}`
-      : `, ${formatQuantity(ownBytes)} by ${name}`;
-  const where = node === undefined ? "there" : `on ${node}`;
-  if (inPod !== undefined) {
-    const own = ownBytes === undefined ? "" : part;
-    const of = `a disk of ${formatQuantity(totalBytes)}, of which ${percent} % are in use${own}`;
-    return `The data of ${name} are on ${of}. Make room ${where}: Kubernetes ends pods where the disk is full, and the data go with them.`;
-  }
-  return `The volume of ${name} is ${disk}${part}. Make room ${where}: a larger claim gives none.`;
+  const disk = `a shared ${formatQuantity(totalBytes)} disk that is ${percent}% full`;
+  const usage = ownBytes === undefined ? undefined : ` (${name} uses ${formatQuantity(ownBytes)})`;
+  const remedy = `Free up space on ${node === undefined ? "that disk" : `node ${node}`}`;
+  if (inPod !== undefined)
+    return `The data of ${name} is in an emptyDir on ${disk}${usage ?? ""}. ${remedy}: if the disk fills up, Kubernetes evicts the pod and its data is lost.`;
+  const detail = usage ?? ` (the claim requests ${formatQuantity(claimBytes)})`;
+  return `The volume of ${name} is a directory on ${disk}${detail}. ${remedy}. Expanding the claim will not help.`;
 }

@@ -92,7 +92,7 @@ test("deletes no claim while an instance is unhealthy, and reports the wait", as
   }
   expect(w.givenUp).toEqual([]);
   expect(w.cluster().status?.pending?.join("\n")).toContain(
-    "volume of shop-2 moves to fast: waits for all instances to serve",
+    "volume of shop-2 moves to fast: waits for all instances to be healthy",
   );
 });
 
@@ -165,7 +165,7 @@ describe("shrinking volumes", () => {
     }
     expect(w.givenUp).toEqual([]);
     expect(w.condition("Reconciling").message).toContain(
-      "shop-2 gets a smaller volume: waits for its data, 90Gi, to leave a quarter of 100Gi.",
+      "Moving shop-2 to a smaller volume: waiting for the data (90Gi) to fit within 75% of the new size (100Gi).",
     );
   });
 });

@@ -54,15 +54,15 @@ export function moveWaits(
   const { all, leader, change } = members;
   if (leader === undefined) return "a primary";
   if (exchange) return `MySQLRestore ${exchange.name} to be concluded`;
-  if (change) return `${change.name}: ${change.waitsFor}`;
+  if (change) return `the membership change of ${change.name}, which is waiting for ${change.waitsFor}`;
   const emptied = all.find(({ volumeDeleted, fillsFrom }) => volumeDeleted ?? fillsFrom !== undefined);
-  if (emptied) return `${emptied.name} to have another volume`;
-  const unfit = all.flatMap((one) => members.lacks(one) ?? []);
-  if (unfit[0] !== undefined) return `all instances to serve: one ${unfit[0]}`;
-  if (restartsOf(all).outdated.size > 0) return "the rolling restart to end";
+  if (emptied) return `${emptied.name} to get its new volume`;
+  const unfit = all.find((one) => members.lacks(one) !== undefined);
+  if (unfit) return `all instances to be healthy (${unfit.name}: ${members.lacks(unfit)})`;
+  if (restartsOf(all).outdated.size > 0) return "the rolling restart to finish";
   const isAlone = !all.some(({ kind, name }) => kind === "voter" && name !== instance.name);
   const mayGo = leader.name === instance.name ? !isAlone : members.mayLose(instance);
-  return mayGo ? busy : `a majority of the voters without ${instance.name}`;
+  return mayGo ? busy : `enough healthy voters to keep quorum without ${instance.name}`;
 }
 
 /** Deletes at most one claim. Returns the volume states with what each is waiting for. */
@@ -80,7 +80,7 @@ export async function moveNext(
   const situation = { members, ...(exchange && { exchange }), ...(busy !== undefined && { busy }) };
   const next = moving.get(first.name);
   const waitsFor = moveWaits(first, situation) ?? (await giveUp(context, first, next));
-  const turn = `its turn, after ${first.name}`;
+  const turn = `the volume of ${first.name} to be replaced first`;
   return volumes.map((one) =>
     isMoving(one) ? { ...one, waitsFor: one.instance === first.name ? waitsFor : turn } : one,
   );
@@ -105,9 +105,9 @@ async function giveUp(
   const set = await kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name });
   const own = memberCluster(cluster, { name, group });
   if (set === undefined || isTemplateBehind(set, own) || isTooLarge(set, next))
-    return "its StatefulSet to be made anew";
+    return `StatefulSet ${name} to be recreated`;
   const ref = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: names.dataVolume(name) };
   const claim = await kube.get<KubeObject>(ref);
   if (claim) await kube.delete(ref, claim.metadata.uid);
-  return "its pod to be made anew";
+  return `pod ${names.pod(name)} to be recreated`;
 }

@@ -36,5 +36,9 @@ export async function callNodes(
   });
   const ended = await Promise.allSettled(calls);
   for (const one of ended)
-    if (one.status === "rejected") log?.info({ error: errorText(one.reason) }, "node not told of a volume");
+    if (one.status === "rejected")
+      log?.info(
+        { error: errorText(one.reason) },
+        "failed to annotate the pod; the file system will be expanded at the kubelet's next sync",
+      );
 }

@@ -43,7 +43,7 @@ test("blocks a volume whose StorageClass does not allow expansion", () => {
 test("expands no volume when the quota covers only two of three", () => {
   const quotas = [quota({ "requests.storage": "50Gi" }, { "requests.storage": "30Gi" })];
   const wishes = ALL.map((name) => due(name));
-  const why = "ResourceQuota storage to be raised: 20Gi are left, 30Gi are needed";
+  const why = "ResourceQuota storage to be raised (20Gi available, 30Gi needed)";
   expect(told(admitted(wishes, { classes: [fast(true)], quotas }))).toEqual(
     ALL.map((one) => `${one} ${why}`),
   );
@@ -63,7 +63,7 @@ test("reserves quota for full volumes individually, the fullest first", () => {
   const wishes = [due("shop-0"), due("shop-1", full, 0.5), due("shop-2", full, 0)];
   expect(told(admitted(wishes, { classes: [fast(true)], quotas }))).toEqual([
     "shop-2 grows",
-    "shop-1 ResourceQuota storage to be raised: 5Gi are left, 10Gi are needed",
-    "shop-0 ResourceQuota storage to be raised: 5Gi are left, 10Gi are needed",
+    "shop-1 ResourceQuota storage to be raised (5Gi available, 10Gi needed)",
+    "shop-0 ResourceQuota storage to be raised (5Gi available, 10Gi needed)",
   ]);
 });

@@ -85,6 +85,6 @@ function withQuota(wishes: readonly Wish[], bounds: readonly Bound[]): readonly 
   }
   const { bound, bytes } = short;
   const left = formatQuantity(Math.max(0, bound.leftBytes));
-  const why = `ResourceQuota ${bound.quota} to be raised: ${left} are left, ${canonicalQuantity(bytes)} are needed`;
+  const why = `ResourceQuota ${bound.quota} to be raised (${left} available, ${canonicalQuantity(bytes)} needed)`;
   return wishes.map((wish) => held(wish, why));
 }

@@ -41,7 +41,7 @@ export async function reconcileStorage(context: Context): Promise<Partial<Observ
   }
   const growsWhileHeld = isHeld && growsByItself(context.cluster);
   const found = { volumes: volumes.sort((a, b) => (a.name < b.name ? -1 : 1)), exchanged, growsWhileHeld };
-  if (failed.length > 0) throw new Unfinished(found, new AggregateError(failed, "volumes are not enlarged"));
+  if (failed.length > 0) throw new Unfinished(found, new AggregateError(failed, "failed to expand volumes"));
   if (isHeld || isStopped(context.cluster)) return found;
   await noteSizes(
     context,
@@ -90,15 +90,20 @@ async function grow({ kube, namespace, log }: Context, { volume, wantedBytes }: 
     metadata: { resourceVersion: volume.resourceVersion, ...(annotations && { annotations }) },
     spec: { resources: { requests: { storage } } },
   });
-  log?.info({ volume: `${namespace}/${volume.name}`, size: storage }, "volume is to grow");
-  return { found: { waitsFor: "its storage to enlarge it" } };
+  log?.info({ volume: `${namespace}/${volume.name}`, size: storage }, "requested volume expansion");
+  return { found: { waitsFor: "the storage driver to expand the volume" } };
 }
 
 /** A permanent rejection is reported in the status. Other errors are retried soon. */
 function refused(error: unknown): Outcome {
   const lasting = refusalOf([error]);
   if (!lasting) return { error, found: { waitsFor: "the API server" } };
-  return { found: { waitsFor: `a person: ${lasting.message.replace(/\.$/, "")}`, isStuck: true } };
+  return {
+    found: {
+      waitsFor: `an administrator to resolve this error: ${lasting.message.replace(/\.$/, "")}`,
+      isStuck: true,
+    },
+  };
 }
 
 function stateOf(wish: Wish): VolumeState {

@@ -27,13 +27,12 @@ export interface Shrink {
 export function shrinkOf(volume: Volume, rule: ShrinkRule): Shrink | undefined {
   const { sizeBytes, isAllowed, dataBytes } = rule;
   if (!isAllowed || !isLowered(volume, sizeBytes)) return undefined;
-  if (dataBytes === undefined)
-    return { toBytes: sizeBytes, waitsFor: "the primary to tell the size of its data" };
+  if (dataBytes === undefined) return { toBytes: sizeBytes, waitsFor: "the primary to report its data size" };
   if (dataBytes <= SHRUNK_FILL * sizeBytes) return { toBytes: sizeBytes };
   const data = formatQuantity(dataBytes);
   return {
     toBytes: sizeBytes,
-    waitsFor: `its data, ${data}, to leave a quarter of ${formatQuantity(sizeBytes)}`,
+    waitsFor: `the data (${data}) to fit within ${100 * SHRUNK_FILL}% of the new size (${formatQuantity(sizeBytes)})`,
   };
 }
 

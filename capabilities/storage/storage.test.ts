@@ -78,13 +78,13 @@ describe("expansion by spec.storage.size", () => {
     w.serve(VOTERS);
     await w.run();
     expect(w.asked()).toEqual(["20Gi", "20Gi", "20Gi"]);
-    expect(w.volumes()?.[2]).toBe("shop-2 10Gi 20Gi its storage to enlarge it");
+    expect(w.volumes()?.[2]).toBe("shop-2 10Gi 20Gi the storage driver to expand the volume");
     expect(w.condition("Reconciling")).toMatchObject({ status: "True", reason: "Growing" });
     expect(w.cluster().status?.pending).toHaveLength(3);
     w.expand();
     await w.run();
     expect(w.volumes()).toEqual(["shop-0 20Gi 20Gi", "shop-1 20Gi 20Gi", "shop-2 20Gi 20Gi"]);
-    expect(w.events("VolumeGrown")).toContain("The volume of shop-2 has grown from 10Gi to 20Gi.");
+    expect(w.events("VolumeGrown")).toContain("The volume of shop-2 was expanded from 10Gi to 20Gi.");
     expect(w.condition("Reconciling").status).toBe("False");
     expect(w.deleted("Pod")).toEqual([]);
   });
@@ -100,7 +100,7 @@ describe("expansion by spec.storage.size", () => {
     await w.run();
     expect(w.condition("StorageHealthy")).toMatchObject({ status: "False", reason: "GrowFailed" });
     expect(w.condition("StorageHealthy").message).toContain("exceeded quota: storage");
-    expect(w.condition("Reconciling").message).toContain("2 of 3 volumes are as they are wanted.");
+    expect(w.condition("Reconciling").message).toContain("Volumes up to date: 2 of 3.");
     w.kube.refuses.clear();
     await w.run();
     expect(w.asked()[1]).toBe("20Gi");
@@ -146,7 +146,7 @@ describe("expansion by autoGrow", () => {
   });
 
   test.each<[string, (w: World) => void]>([
-    ["paused", (w) => w.change({ ...spec, paused: true })],
+    ["while the cluster is paused", (w) => w.change({ ...spec, paused: true })],
     ["without a primary", (w) => w.orphan()],
     ["while pods cannot be applied", (w) => void w.kube.refused.add("StatefulSet retail/shop-1")],
     [
@@ -174,7 +174,7 @@ describe("expansion by autoGrow", () => {
     w.fill({ "shop-0": 9 });
     await w.run();
     expect(w.condition("StorageHealthy").message).toBe(
-      "Volumes in use: shop-0 90 %. shop-0 grew to spec.storage.autoGrow.max, 10Gi: raise it.",
+      "Disk space is low: shop-0 is 90% full. shop-0 reached spec.storage.autoGrow.max (10Gi). Raise that limit.",
     );
   });
 });

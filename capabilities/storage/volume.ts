@@ -83,8 +83,8 @@ function troubleOf({ status }: Claim): Pick<Volume, "refused" | "failed" | "wait
   const error = isOn("ControllerResizeError") ?? isOn("NodeResizeError");
   const said = (error?.message ?? "").replace(/\s+/g, " ").slice(0, 200);
   const state = status?.allocatedResourceStatuses?.["storage"] ?? "";
-  if (state.endsWith("Infeasible")) return { refused: said === "" ? "its storage refuses that size" : said };
-  if (error) return { failed: said === "" ? "the last try failed" : said };
+  if (state.endsWith("Infeasible")) return { refused: said === "" ? "the size is not supported" : said };
+  if (error) return { failed: said === "" ? "the last attempt failed" : said };
   return isOn("FileSystemResizePending") ? { waitsForNode: true } : {};
 }
 

@@ -65,12 +65,15 @@ export function wishOf(volume: Volume, rule: SizeRule, dataBytes = 0): Wish {
 }
 
 const refusalOf = ({ askedBytes, refused = "" }: Volume): string =>
-  `its storage, which refuses ${formatQuantity(askedBytes)}: ${refused}`;
+  `a size that the storage driver accepts. It rejected ${formatQuantity(askedBytes)}: ${refused}`;
 
 /** Returns what a requested expansion is waiting for. */
 function growthOf({ failed, waitsForNode }: Volume): Pick<Wish, "waitsFor" | "isStuck"> {
-  if (failed !== undefined) return { waitsFor: `its storage, which tries again: ${failed}`, isStuck: true };
-  return { waitsFor: waitsForNode ? "its node to enlarge the file system" : "its storage to enlarge it" };
+  if (failed !== undefined)
+    return { waitsFor: `the storage driver to retry the expansion: ${failed}`, isStuck: true };
+  return {
+    waitsFor: waitsForNode ? "the node to expand the file system" : "the storage driver to expand the volume",
+  };
 }
 
 /**
