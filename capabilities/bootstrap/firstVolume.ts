@@ -17,6 +17,7 @@ import {
 import { jobRefusal, removeJob } from "../backup/jobs/launch";
 import { recordEvents } from "../../kube/events";
 import type { KubeObject } from "../../kube/objects";
+import { ensureFullStop } from "../backup/jobs/progress";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { stuck, type Facts, type Finding } from "../run/status/facts";
@@ -85,7 +86,7 @@ function waiting(
   { cluster, now }: Context,
   { waitsFor, reason }: Extract<Sought, { waitsFor: string }>,
 ): FirstVolumeFacts {
-  const message = `Waits for ${waitsFor}.`;
+  const message = `Waiting for ${waitsFor}.`;
   const sinceMs = Date.parse(cluster.metadata.creationTimestamp ?? "");
   const isStuck = now.getTime() - sinceMs > PATIENCE_MS && reason !== "BackupInProgress";
   return { restoring: { message }, ...(isStuck && { firstDataWait: message }) };

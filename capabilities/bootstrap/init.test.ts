@@ -55,11 +55,11 @@ describe("bootstrapping from SQL", () => {
 
   test("waits for a missing ConfigMap or Secret key", async () => {
     await create({ sqlFrom });
-    expect(message()).toBe("Waits for ConfigMap schema, which does not exist.");
+    expect(message()).toBe("Waiting for ConfigMap schema, which does not exist.");
     put("ConfigMap", "schema", { "1.sql": "SELECT 1" });
     put("Secret", "accounts", { other: "" });
     await w.run();
-    expect(message()).toBe("Waits for key users.sql in Secret accounts.");
+    expect(message()).toBe("Waiting for key users.sql in Secret accounts.");
     expect([w.jobs(), w.sets()]).toEqual([[], []]);
   });
 

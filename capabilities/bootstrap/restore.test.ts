@@ -194,10 +194,10 @@ describe("bootstrapping from a MySQLBackup", () => {
 
   test("waits until the backup exists and has succeeded", async () => {
     await create(spec);
-    expect(w.condition("Reconciling").message).toBe("Waits for MySQLBackup nightly, which does not exist.");
+    expect(w.condition("Reconciling").message).toBe("Waiting for MySQLBackup nightly, which does not exist.");
     backup({ phase: "Running" });
     await w.run();
-    expect(w.condition("Reconciling").message).toBe("Waits for MySQLBackup nightly to succeed.");
+    expect(w.condition("Reconciling").message).toBe("Waiting for MySQLBackup nightly to succeed.");
     expect([w.jobs(), w.sets()]).toEqual([[], []]);
   });
 

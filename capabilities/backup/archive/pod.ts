@@ -4,7 +4,7 @@ import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { names } from "../../../api/kinds/names";
 import { isOthers } from "../../cluster/authorities";
 import { podTrouble } from "../../cluster/podTrouble";
-import { hindrance } from "../jobs/hindrance";
+import { describePodBlocker } from "../jobs/hindrance";
 import { lendSecrets, NotLent } from "../jobs/launch";
 import { claimLabel } from "../jobs/sameNode";
 import { readEvents, type ToldEvent } from "../../../kube/events";

@@ -4,6 +4,7 @@ import type { ForkCause } from "../../../api/wire/archiveState";
 import { rfc3339 } from "../../../kube/time";
 import { bad, conditionIn, type Facts, type Finding, type Status } from "../../run/status/facts";
 import type { FoundArchive } from "../../run/observedBackups";
+import { ensureFullStop } from "../jobs/progress";
 import { isLate, reachedMs } from "./lag";
 import { isArchiving } from "./state";
 

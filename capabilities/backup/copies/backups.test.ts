@@ -295,7 +295,7 @@ describe("backups of a cluster that is not being reconciled", () => {
     w.ask("second");
     w.change({ backup: STORES, paused: true });
     await w.run();
-    expect(w.state("second")).toBe("Pending: Waits for shop to be unpaused.");
+    expect(w.state("second")).toBe("Pending: Waiting for shop to be unpaused.");
     w.end(nameOf(1), GOOD_RESULT);
     await w.run();
     expect(w.backup("nightly")?.status?.phase).toBe("Succeeded");
@@ -326,7 +326,9 @@ describe("a backup to a MySQLBackupStore", () => {
   test("waits until the store exists and allows the cluster's namespace", async () => {
     w.ask("nightly");
     await w.run();
-    expect(w.state("nightly")).toMatch(/Waits for MySQLBackupStore platform\/shared, which does not exist\./);
+    expect(w.state("nightly")).toMatch(
+      /Waiting for MySQLBackupStore platform\/shared, which does not exist\./,
+    );
     store({ gcs: { bucket: "all" } });
     await w.run();
     expect(w.state("nightly")).toMatch(/shared to allow namespace retail in spec\.allowedNamespaces\.$/);

@@ -10,6 +10,7 @@ import type { Cluster } from "../../cluster/cluster";
 import type { OwnerReference } from "../../../kube/objects";
 import { recordEvent, writeRecord } from "../../records/store";
 import type { Context } from "../../run/context";
+import { ensureFullStop } from "../jobs/progress";
 import type { BackupStore } from "./kind";
 import {
   BACKUP_PATHS,

@@ -53,7 +53,7 @@ describe("backups during an in-place restore", () => {
     await closed();
     w.ask("after");
     await w.run();
-    expect(w.state("after")).toBe("Pending: Waits for MySQLRestore back to finish swapping the data.");
+    expect(w.state("after")).toBe("Pending: Waiting for MySQLRestore back to finish swapping the data.");
     await exchanged(); // The member is now the primary, but its cluster ID is not recorded yet.
     expect(w.backup("after")?.status?.path).toBeUndefined();
     w.openMembers("shop-1");

@@ -18,6 +18,7 @@ import { rfc3339 } from "../../../kube/time";
 import type { Facts, Finding } from "../../run/status/facts";
 import { isLeavingNamespace } from "../jobs/launch";
 import type { Awaited } from "../../run/observedBackups";
+import { ensureFullStop } from "../jobs/progress";
 import { isEnded } from "./record";
 import { minuteOf } from "./schedule";
 

@@ -111,5 +111,5 @@ export async function keepWaiting(
     );
   const isNew = backup.status?.phase === undefined;
   await writeRecord(store, backup, waiting(backup, waitsFor, store.now));
-  if (isNew) await recordEvent(store, backup, "Queued", `Waits for ${waitsFor}.`);
+  if (isNew) await recordEvent(store, backup, "Queued", `Waiting for ${waitsFor}.`);
 }

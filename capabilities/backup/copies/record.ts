@@ -11,7 +11,8 @@ import { formatDuration, parseDurationMs } from "../../../api/kinds/duration";
 import type { MySQLBackup, MySQLBackupStatus } from "../../../api/kinds/mysqlbackup";
 import { formatQuantity } from "../../../api/kinds/quantity";
 import type { NamedStore } from "../../../api/kinds/storePlace";
-import { shownProgress, type GoodResult } from "../jobs/progress";
+import { computeBackoffMs } from "../../../lib/backoff";
+import { ensureFullStop, shownProgress, type GoodResult } from "../jobs/progress";
 import { rfc3339 } from "../../../kube/time";
 import { attemptError, lastErrorIn } from "../jobs/lastError";
 
@@ -51,7 +52,7 @@ export function isExpired({ spec, status }: MySQLBackup, now: Date): boolean {
 export function waiting(backup: MySQLBackup, waitsFor: string, now: Date): MySQLBackupStatus {
   const { status = {}, metadata } = backup;
   const phase = status.phase ?? "Pending";
-  const said = under(status, { reason: "Queued", message: `Waits for ${waitsFor}.` }, now);
+  const said = under(status, { reason: "Queued", message: `Waiting for ${waitsFor}.` }, now);
   return { ...status, phase, observedGeneration: metadata.generation, conditions: said };
 }
 

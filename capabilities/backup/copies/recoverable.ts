@@ -3,6 +3,7 @@ import { GOOD } from "../../../api/kinds/conditions";
 import { bad, good, type Facts, type Finding } from "../../run/status/facts";
 import { rfc3339 } from "../../../kube/time";
 import type { EndedBackup, Summary } from "../../run/observedBackups";
+import { ensureFullStop } from "../jobs/progress";
 
 const UNKNOWN: Finding = {
   ...{ type: "Recoverable", status: "Unknown", reason: GOOD },

@@ -19,6 +19,7 @@ import { rfc3339 } from "../../../kube/time";
 import type { LoopKind, LoopPorts } from "../../records/loop";
 import { releaseRecord } from "../../records/store";
 import type { RunResult } from "../../run/queue";
+import { ensureFullStop } from "../jobs/progress";
 import { jobOf } from "./begin";
 import { CLEANING_SECONDS, storeJob, type JobInput } from "../jobs/jobs";
 import { BACKUPS } from "./kind";
@@ -122,7 +123,7 @@ class Removal {
       await removeJob(kube, input);
       return this.putOff(backup, seen.why);
     }
-    if (seen.is === "waiting" && seen.isHindered) await this.note(backup, `Waits for ${seen.why}.`);
+    if (seen.is === "waiting" && seen.isHindered) await this.note(backup, `Waiting for ${seen.why}.`);
     return { requeueAfterMs: LOOK_MS };
   }
 

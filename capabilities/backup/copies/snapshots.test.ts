@@ -102,7 +102,7 @@ describe("a snapshot backup", () => {
     });
     expect(w.jobs()).toEqual([]);
     await w.run();
-    expect(w.state("nightly")).toBe(`Pending: Waits for VolumeSnapshot ${NAME} to be ready.`);
+    expect(w.state("nightly")).toBe(`Pending: Waiting for VolumeSnapshot ${NAME} to be ready.`);
     become(ready);
     await w.run();
     const [job] = w.jobs();

@@ -9,6 +9,7 @@ import {
 } from "../../../api/kinds/mysqlbackupstore";
 import { formatQuantity } from "../../../api/kinds/quantity";
 import { locationOf } from "../../../api/kinds/storePlace";
+import { formatCount } from "../../../lib/formatCount";
 import type { Settings } from "../../cluster/settings";
 import { refOf, type KubeObject } from "../../../kube/objects";
 import { mergePatch } from "../../../kube/patch";
@@ -20,7 +21,7 @@ import { jobName, storeJob, type JobInput } from "../jobs/jobs";
 import { ensureJob, jobRefusal, readJob, removeJob } from "../jobs/launch";
 import { lookAtJob } from "../jobs/look";
 import { configOf, withClaim } from "../jobs/places";
-import { TIME_OVER, type SeenJob } from "../jobs/seen";
+import type { SeenJob } from "../jobs/seen";
 
 type Store = MySQLBackupStore & KubeObject;
 type Counted = Exclude<ListResult, { readonly error: string }>;
@@ -125,7 +126,7 @@ export function surveyed(
   const isKnown = status.phase !== undefined && status.observedGeneration === metadata.generation;
   const isHindered = seen.is === "waiting" && seen.isHindered;
   if (isKnown && !isHindered) return status;
-  const message = seen.is === "waiting" ? `Waits for ${seen.why}.` : "Checking the store.";
+  const message = seen.is === "waiting" ? `Waiting for ${seen.why}.` : "Checking the store.";
   return { ...known, phase: "Checking", ...told({ status: "Unknown", reason: "Checking", message }) };
 }
 

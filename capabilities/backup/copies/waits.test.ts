@@ -139,7 +139,7 @@ describe("a blocked MySQLBackup", () => {
     const said = conditions.map(({ type, status, message }) => [
       type,
       status,
-      message.replace(/^Waits for /, ""),
+      message.replace(/^Waiting for /, ""),
     ]);
     expect(w.backup("nightly")?.status?.phase).toBe("Pending");
     expect(said).toEqual([
@@ -148,7 +148,7 @@ describe("a blocked MySQLBackup", () => {
     ]);
     // A backup that is queued behind it reports the same cause.
     const [words = ""] =
-      /[\w ]{12,}/.exec(conditions[0]?.message.replace(/^Waits for (pod \S+ to start: )?/, "") ?? "") ?? [];
+      /[\w ]{12,}/.exec(conditions[0]?.message.replace(/^Waiting for (pod \S+ to start: )?/, "") ?? "") ?? [];
     expect(w.state("second")).toContain(words);
   });
 
@@ -156,7 +156,7 @@ describe("a blocked MySQLBackup", () => {
     w.kube.objects.delete("MySQLCluster retail/shop");
     w.ask("nightly");
     await w.run();
-    expect(w.state("nightly")).toBe("Pending: Waits for cluster shop, which does not exist.");
+    expect(w.state("nightly")).toBe("Pending: Waiting for cluster shop, which does not exist.");
   });
 
   test("emits one warning when only the numbers in the cause change", async () => {
@@ -170,7 +170,7 @@ describe("a blocked MySQLBackup", () => {
       await w.run();
     }
     expect(w.events("Refused")).toEqual([
-      "Waits for Kubernetes to create the Job's pod: exceeded quota: q, used: pods=5. Raise the limit.",
+      "Waiting for Kubernetes to create the Job's pod: exceeded quota: q, used: pods=5. Raise the limit.",
     ]);
   });
 
@@ -214,7 +214,7 @@ describe("a blocked MySQLBackup", () => {
     for (const name of ["shop-1", "shop-2"]) member(name, { disk });
     w.ask("nightly");
     await w.run();
-    expect(w.state("nightly")).toBe("Pending: Waits for shop-1 to measure its data size.");
+    expect(w.state("nightly")).toBe("Pending: Waiting for shop-1 to measure its data size.");
     w.nowMs += 60_000;
     await w.run();
     expect(w.state("nightly")).toMatch(/^Pending: Backing up shop-1/);
@@ -234,7 +234,7 @@ describe("a MySQLBackupStore", () => {
     make();
     await w.sweep();
     expect(status()?.conditions?.[0]?.message).toBe(
-      "Waits for Kubernetes to accept the Job: create Job: exceeded quota: jobs.",
+      "Waiting for Kubernetes to accept the Job: create Job: exceeded quota: jobs.",
     );
   });
 
@@ -245,7 +245,7 @@ describe("a MySQLBackupStore", () => {
     kubernetes();
     w.nowMs += 10_000;
     await w.sweep();
-    const why = "Waits for Kubernetes to create the Job's pod: violates PodSecurity";
+    const why = "Waiting for Kubernetes to create the Job's pod: violates PodSecurity";
     expect(status()?.conditions?.[0]?.message).toContain(why);
     const conditions = [{ type: "Failed", status: "True", reason: "DeadlineExceeded" }];
     w.kube.put({ ...w.jobs()[0], status: { conditions } } as never);

@@ -107,7 +107,7 @@ async function beginJob(context: Context, target: Target, filling: Filling): Pro
   // A deleted claim stays until the failed Job's pod is gone. A Job created now would never get a volume.
   const existing = await kube.get<KubeObject>(volumeRef(context, instance));
   if (existing?.metadata.deletionTimestamp !== undefined)
-    return { is: "under way", message: `Waits for volume ${claim.name} to be deleted.` };
+    return { is: "under way", message: `Waiting for volume ${claim.name} to be deleted.` };
   await kube.create({ ...made, apiVersion, kind, metadata: marked });
   const { command, config, place: store, doing } = filling;
   const input: JobInput = {

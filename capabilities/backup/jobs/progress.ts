@@ -55,3 +55,6 @@ export function jobWay(seen: UnderWay, doing: string): string {
 }
 
 export const restoreWay = (seen: UnderWay, location: string): string => jobWay(seen, `Restoring ${location}`);
+
+/** Errors from Jobs and from Kubernetes may or may not end with a full stop. */
+export const ensureFullStop = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);

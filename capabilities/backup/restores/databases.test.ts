@@ -53,7 +53,7 @@ async function served(): Promise<void> {
 test("loads the databases alongside the current ones with a Job that has its own MySQL account", async () => {
   w.restore("back", { databases: ["shop", "orders"], to: { latest: true }, skipGtids: "a:1" });
   await runs(2);
-  expect(w.told("back")).toBe("Preparing: Waits for MySQLUser back-00000001 to become ready.");
+  expect(w.told("back")).toBe("Preparing: Waiting for MySQLUser back-00000001 to become ready.");
   expect(jobs()).toEqual([]);
   await letIn();
   expect(w.told("back")).toBe("Preparing: Restoring s3://shop-mysql/prod/5e0c/base/x.");
@@ -68,7 +68,7 @@ test("swaps the databases, removes the account and awaits the conclusion", async
   await loaded();
   expect(jobs()).toEqual(["take-back-00000001"]);
   expect(w.told("back")).toMatch(
-    /^Preparing: Waits for Job take-back-00000001 to swap in the restored databases/,
+    /^Preparing: Waiting for Job take-back-00000001 to swap in the restored databases/,
   );
   await ends({ refused: ["view shop.odd: no such table"] });
   expect(w.told("back")).toMatch(
@@ -115,7 +115,7 @@ test("retries the swap when tables are busy", async () => {
     1,
   );
   expect(w.told("back")).toMatch(
-    /^Preparing: Waits for a retry after this error: shop cannot be exchanged: connection 7/,
+    /^Preparing: Waiting for a retry after this error: shop cannot be exchanged: connection 7/,
   );
   w.nowMs += 61_000;
   await runs(2);

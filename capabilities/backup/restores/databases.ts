@@ -9,6 +9,7 @@ import { restoreId } from "../../../api/wire/setAside";
 import type { ObservedInstance } from "../../cluster/instance";
 import { BACKUP_PATHS, COPYING, DEADLINE_SECONDS, engineJob, keySecret, type JobInput } from "../jobs/jobs";
 import { ensureJob } from "../jobs/launch";
+import { ensureFullStop } from "../jobs/progress";
 import { findScratchClass, scratchVolume } from "../jobs/scratch";
 import { recordEvent, writeRecord } from "../../records/store";
 import type { Context } from "../../run/context";
@@ -25,7 +26,7 @@ import {
   snapshotOfSource,
   type Beginning,
 } from "./prepare";
-import { awaitingDatabases, begunDatabases, givenUp, prepared, retrying, sentence } from "./record";
+import { awaitingDatabases, begunDatabases, givenUp, prepared, retrying } from "./record";
 import { LOST_MS } from "./swap";
 
 interface Work {
@@ -167,7 +168,7 @@ async function giveUp({ context, store }: Work, restore: MySQLRestore, failure: 
     );
   await removeLogin(context, restore);
   const left = way.is === "done" ? "" : ` ${leftovers(restore)}`;
-  const message = `Failed to restore ${listOf(restore)}: ${sentence(failure)} The current data is unchanged.${left}`;
+  const message = `Failed to restore ${listOf(restore)}: ${ensureFullStop(failure)} The current data is unchanged.${left}`;
   await close(store, restore, { phase: "Failed", message });
   if (way.is === "done") await removeStepJob(context, restore, "giveUp");
 }

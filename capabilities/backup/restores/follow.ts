@@ -16,7 +16,7 @@ export async function keepWaiting(
 ): Promise<void> {
   const isNew = restore.status?.phase === undefined;
   await writeRecord(store, restore, waiting(restore, waitsFor, store.now));
-  if (isNew) await recordEvent(store, restore, "Queued", `Waits for ${waitsFor}.`);
+  if (isNew) await recordEvent(store, restore, "Queued", `Waiting for ${waitsFor}.`);
 }
 
 /** Records the Job's progress, and emits an event when its blocker has changed. */

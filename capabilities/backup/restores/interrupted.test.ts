@@ -211,7 +211,7 @@ describe.each<[string, Scenario]>([
 test("keeps the error of a failed database swap visible until a retry succeeds", async () => {
   const w = new InterruptedRestores();
   const failed = () => w.stored("back").status?.conditions?.find(({ type }) => type === "Failed");
-  const isTaking = (): boolean => w.told("back").includes("Waits for Job take-");
+  const isTaking = (): boolean => w.told("back").includes("Waiting for Job take-");
   await w.ready({ backup: STORES });
   w.restore("back", { databases: ["shop"] });
   await w.runUntil(isTaking);

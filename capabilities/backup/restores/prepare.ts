@@ -3,6 +3,7 @@
  * it runs on that member's node and writes to only one directory.
  */
 import type { V1Affinity } from "@kubernetes/client-node";
+import { depositionOf } from "../../../api/kinds/deposed";
 import type { RestoreConfig } from "../../../api/wire/backups";
 import { clusterLabels, LABEL } from "../../../api/kinds/labels";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
@@ -10,6 +11,8 @@ import { names } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { locationOf } from "../../../api/kinds/storePlace";
+import { placeIn } from "../../run/otherCluster";
+import { findFollowed, findNear } from "../../run/otherSite";
 import {
   BACKUP_PATHS,
   COPYING,
@@ -29,9 +32,8 @@ import { findSource, type Sought, type Source } from "../jobs/source";
 import type { PodVolumes } from "../../cluster/pods/volumes";
 import type { OwnerReference } from "../../../kube/objects";
 import type { Context } from "../../run/context";
-import { withImage, type Cloning } from "../jobs/cloning";
+import { cloningOf, withImage, type Cloning } from "../jobs/cloning";
 import { farApart } from "./apart";
-import { findCloning } from "./followed";
 
 /** `waitsFor` and `message` are for display only. */
 export type Preparation =

@@ -15,6 +15,7 @@ import type { Context } from "../../run/context";
 import type { Observed } from "../../run/observed";
 import { pendingEffect } from "../../run/pendingEffects";
 import { scaling } from "../../run/status/scaling";
+import { ensureFullStop } from "../jobs/progress";
 import { chooseInstance } from "./choose";
 import { beginDatabases, carryOnDatabases, isOfDatabases, tidyUpDatabases } from "./databases";
 import { close, keepWaiting, noteWay, release } from "./follow";
@@ -22,7 +23,7 @@ import { isBegun, isHeld, type Restores, type RestoreStore } from "./kind";
 import { nodeOfStore } from "./near";
 import { originOf } from "./origin";
 import { endPreparation, findData, prepare } from "./prepare";
-import { awaiting, begun, closed, ordered, prepared, reopened, sentence, told } from "./record";
+import { awaiting, begun, closed, ordered, prepared, reopened, told } from "./record";
 import { beforeSwap, duringSwap, isOrdered, LOST_MS, takes, type Situation, type SwapStep } from "./swap";
 
 export async function reconcileRestores(context: Context, known: Restores): Promise<Partial<Observed>> {
@@ -103,7 +104,7 @@ async function goOnPreparing({ context, store }: Work, restore: MySQLRestore): P
   if (way.is === "failed") {
     await discard(context, restore, "prepared");
     await endPreparation(context, restore);
-    const message = `Failed to prepare the restored data: ${sentence(way.why)} The current data is unchanged.`;
+    const message = `Failed to prepare the restored data: ${ensureFullStop(way.why)} The current data is unchanged.`;
     return close(store, restore, { phase: "Failed", message });
   }
   if (way.is === "running") return noteWay(store, restore, way);
@@ -200,7 +201,7 @@ async function finish({ context, store }: Work, restore: MySQLRestore): Promise<
     return keepWaiting(store, restore, `${instance} to delete the restored data: ${problem}`);
   const back = "The cluster is serving the pre-restore data again";
   if (swap?.failure === undefined) return close(store, restore, { phase: "Reverted", message: `${back}.` });
-  return close(store, restore, { phase: "Failed", message: `${sentence(swap.failure)} ${back}.` });
+  return close(store, restore, { phase: "Failed", message: `${ensureFullStop(swap.failure)} ${back}.` });
 }
 
 /** Makes the restoring member the primary first, so that the data it sets aside contains every commit. */

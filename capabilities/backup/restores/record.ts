@@ -9,6 +9,7 @@ import {
 import type { MySQLRestore, MySQLRestoreStatus } from "../../../api/kinds/mysqlrestore";
 import { rfc3339 } from "../../../kube/time";
 import { attemptError, lastErrorIn } from "../jobs/lastError";
+import { ensureFullStop } from "../jobs/progress";
 
 /** The limit in the CRD schema. */
 const MESSAGE_MAX = 4_000;
@@ -49,13 +50,21 @@ export function told(
 
 export function waiting(restore: MySQLRestore, waitsFor: string, now: Date): MySQLRestoreStatus {
   const reason = restore.status?.startTime === undefined ? "Queued" : "Running";
-  const status = told(restore, { reason, message: `Waits for ${waitsFor}.`, isHeldUp: true }, now);
+  const status = told(
+    restore,
+    { reason, message: ensureFullStop(`Waiting for ${waitsFor}`), isHeldUp: true },
+    now,
+  );
   return { ...status, phase: status.phase ?? "Pending" };
 }
 
 /** A step has failed and will be retried. Its error stays visible until the step succeeds. */
 export const retrying = (restore: MySQLRestore, why: string, now: Date): MySQLRestoreStatus =>
-  withCondition(waiting(restore, `a retry after this error: ${why}`, now), attemptError(sentence(why)), now);
+  withCondition(
+    waiting(restore, `a retry after this error: ${why}`, now),
+    attemptError(ensureFullStop(why)),
+    now,
+  );
 
 /** This status is written before the Job is created. */
 export function begun(
@@ -85,7 +94,7 @@ export function closed(
   const status = told(restore, { reason: "Running", message }, now);
   const swap = { clusterId, closedTime: rfc3339(now), ...(failure !== undefined && { failure }) };
   return {
-    ...(failure === undefined ? status : withCondition(status, attemptError(sentence(failure)), now)),
+    ...(failure === undefined ? status : withCondition(status, attemptError(ensureFullStop(failure)), now)),
     phase: "Swapping",
     swap,
   };
@@ -108,7 +117,7 @@ export function reopened(restore: MySQLRestore, why: string, now: Date): MySQLRe
   const { closedTime } = status.swap ?? {};
   const swap = closedTime === undefined ? {} : { closedTime };
   return {
-    ...withCondition(status, attemptError(`Cancelled the data swap: ${sentence(why)}`), now),
+    ...withCondition(status, attemptError(`Cancelled the data swap: ${ensureFullStop(why)}`), now),
     phase: isBack ? "AwaitingConclusion" : "Preparing",
     swap,
   };
@@ -142,11 +151,11 @@ export function begunDatabases(restore: MySQLRestore, now: Date): MySQLRestoreSt
 export function givenUp(restore: MySQLRestore, failure: string, now: Date): MySQLRestoreStatus {
   const status = told(
     restore,
-    { reason: "Running", message: `Cleaning up after the restore failed: ${sentence(failure)}` },
+    { reason: "Running", message: `Cleaning up after the restore failed: ${ensureFullStop(failure)}` },
     now,
   );
   return {
-    ...withCondition(status, attemptError(sentence(failure)), now),
+    ...withCondition(status, attemptError(ensureFullStop(failure)), now),
     phase: "Preparing",
     swap: { failure: failure.slice(0, MESSAGE_MAX), closedTime: rfc3339(now) },
   };

@@ -81,17 +81,17 @@ describe("preparing an in-place restore", () => {
     w.restoreRules = () => [];
     w.restore("back", { store: undefined, path: undefined, backup: "nightly" });
     await runs(2);
-    expect(w.told("back")).toMatch(/Waits for/);
+    expect(w.told("back")).toMatch(/Waiting for/);
   });
 
   test("runs one restore at a time, and waits while the cluster is stopped", async () => {
     w.restore("back");
     w.restore("later");
     await runs(2);
-    expect(w.told("later")).toBe("Pending: Waits for MySQLRestore back to be concluded.");
+    expect(w.told("later")).toBe("Pending: Waiting for MySQLRestore back to be concluded.");
     w.change({ backup: STORES, stopped: true });
     await w.run();
-    expect(w.told("back")).toBe("Preparing: Waits for cluster shop to be started.");
+    expect(w.told("back")).toBe("Preparing: Waiting for cluster shop to be started.");
   });
 
   test("chooses the instance on the only node that can mount the store's volume", async () => {
@@ -141,7 +141,7 @@ describe("swapping in restored data", () => {
     w.openMembers("shop-1");
     await runs(2);
     expect([w.told("back"), w.isClosed()]).toEqual([
-      "Swapping: Waits for shop-0, shop-1, shop-2 to stop serving for the data swap.",
+      "Swapping: Waiting for shop-0, shop-1, shop-2 to stop serving for the data swap.",
       true,
     ]);
     w.closeMembers();
@@ -176,7 +176,7 @@ describe("swapping in restored data", () => {
     w.ask("nightly");
     await w.run();
     expect([w.stored("back").status?.phase, w.jobs()]).toEqual(["Swapping", []]);
-    expect(w.state("nightly")).toMatch(/^Pending: Waits for MySQLRestore back/);
+    expect(w.state("nightly")).toMatch(/^Pending: Waiting for MySQLRestore back/);
   });
 
   test("waits until every agent is recent enough to report that it is closed", async () => {
@@ -187,7 +187,7 @@ describe("swapping in restored data", () => {
     await runs(2);
     expect([w.isClosed(), w.told("back")]).toEqual([
       false,
-      "Preparing: Waits for shop-2 to be upgraded to the current agent version.",
+      "Preparing: Waiting for shop-2 to be upgraded to the current agent version.",
     ]);
   });
 
@@ -197,7 +197,7 @@ describe("swapping in restored data", () => {
     await runs(2);
     w.operate("restart", { type: "restart" });
     await w.run();
-    expect(w.toldOperation("restart")).toBe("Waits for MySQLRestore back to exchange the data.");
+    expect(w.toldOperation("restart")).toBe("Waiting for MySQLRestore back to exchange the data.");
   });
 
   test("reopens the cluster and retries later when a member does not close in time", async () => {
@@ -212,7 +212,7 @@ describe("swapping in restored data", () => {
     await w.run();
     expect([w.isClosed(), w.told("back")]).toEqual([
       false,
-      "Preparing: Waits for one minute before retrying the data swap.",
+      "Preparing: Waiting for one minute before retrying the data swap.",
     ]);
     w.nowMs += 60_000;
     await runs(2);
@@ -238,7 +238,7 @@ describe("swapping in restored data", () => {
     await w.run();
     expect([w.isClosed(), w.told("back")]).toEqual([
       true,
-      expect.stringMatching(/Waits for shop-1 to respond/),
+      expect.stringMatching(/Waiting for shop-1 to respond/),
     ]);
     w.changeRestore("back", {}, "2026-11-21T14:00:00Z"); // The user knows that the volume is lost.
     await runs(2);
@@ -253,7 +253,7 @@ describe("swapping in restored data", () => {
     w.agents.restoreAnswer = undefined;
     await w.run();
     expect(w.told("back")).toBe(
-      "Swapping: Waits for shop-1 to swap its data: its agent did not respond (read ECONNRESET).",
+      "Swapping: Waiting for shop-1 to swap its data: its agent did not respond (read ECONNRESET).",
     );
     await w.run();
     expect(w.orders.slice(-2)).toEqual(["swap prepared of shop-1", "swap prepared of shop-1"]);
@@ -269,7 +269,7 @@ describe("swapping in restored data", () => {
     await w.run();
     w.exchanged("shop-1", { opens: false });
     await w.run();
-    expect(w.told("back")).toMatch(/Waits for shop-1 to start serving/);
+    expect(w.told("back")).toMatch(/Waiting for shop-1 to start serving/);
     expect(w.condition("Stalled").status).toBe("False");
     w.nowMs += 600_000;
     await runs(2);
@@ -289,7 +289,7 @@ describe("concluding an in-place restore", () => {
     w.operate("rebuild", { type: "rebuild", rebuild: { instances: ["shop-1"] } });
     await w.run();
     const why = "MySQLRestore back to be concluded: shop-1 keeps the data from before";
-    expect(w.toldOperation("rebuild")).toBe(`Waits for ${why}.`);
+    expect(w.toldOperation("rebuild")).toBe(`Waiting for ${why}.`);
   });
 
   test("accept deletes the pre-restore data", async () => {

@@ -126,11 +126,11 @@ describe("a MySQLRestore", () => {
   });
 
   test.each<[string, Partial<MySQLRestoreSpec>, RegExp]>([
-    ["an unknown store", { store: "away" }, /^Waits for store away to be added to spec\.backup\.stores\.$/],
+    ["an unknown store", { store: "away" }, /^Waiting for store away to be added to spec\.backup\.stores\.$/],
     [
       "a missing backup",
       { store: undefined, path: undefined, backup: "nightly" },
-      /^Waits for MySQLBackup nightly, which does not exist\.$/,
+      /^Waiting for MySQLBackup nightly, which does not exist\.$/,
     ],
   ])("reports %s", async (_, spec, words) => {
     w.restore("back", spec);
@@ -143,7 +143,7 @@ describe("a MySQLRestore", () => {
     w.restore("back");
     await w.run();
     await w.run();
-    const words = /^Waits for Kubernetes to accept the Job: .*exceeded quota: jobs\.$/;
+    const words = /^Waiting for Kubernetes to accept the Job: .*exceeded quota: jobs\.$/;
     expect(saidOf("back")).toEqual([expect.stringMatching(words), expect.stringMatching(words)]);
   });
 
@@ -209,16 +209,16 @@ describe("a new cluster", () => {
   });
 
   test.each<[string, MySQLClusterSpec, RegExp]>([
-    ["a store", { ...restored, backup: {} }, /^Waits for store main to be added to spec\.backup\.stores\./],
+    ["a store", { ...restored, backup: {} }, /^Waiting for store main to be added to spec\.backup\.stores\./],
     [
       "a backup",
       { bootstrap: { restore: { backup: "nightly" } } },
-      /^Waits for MySQLBackup nightly, which does not exist\./,
+      /^Waiting for MySQLBackup nightly, which does not exist\./,
     ],
     [
       "a Secret with SQL",
       { bootstrap: { init: { sqlFrom: [{ secret: "accounts" }] } } },
-      /^Waits for Secret accounts, which does not exist\./,
+      /^Waiting for Secret accounts, which does not exist\./,
     ],
   ])("is stalled when %s is still missing after a minute", async (_, spec, words) => {
     await create(spec);
