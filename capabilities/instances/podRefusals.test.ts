@@ -52,18 +52,18 @@ test.each([
 });
 
 test.each([
-  [LACKS, "Set it in spec.resources; then it goes on by itself."],
+  [LACKS, "Set the required requests and limits in spec.resources; the pod is then created automatically."],
   [
     'pods "shop-0-0" is forbidden: exceeded quota: all, requested: limits.cpu=1, used: limits.cpu=8, limited: limits.cpu=8',
-    "Raise the quota, or ask for less in spec.resources; then it goes on by itself.",
+    "Raise the quota, or request less in spec.resources; the pod is then created automatically.",
   ],
   [
     'pods "shop-0-0" is forbidden: maximum cpu usage per Container is 1, but limit is 2',
-    "Change the rule that it names, or what the spec asks for; then it goes on by itself.",
+    "Change the policy named in this error, or change the spec to comply with it; the pod is then created automatically.",
   ],
   [
     'pods "shop-0-0" is forbidden: violates PodSecurity "restricted:latest": seccompProfile',
-    "Change the rule that it names, or what the spec asks for; then it goes on by itself.",
+    "Change the policy named in this error, or change the spec to comply with it; the pod is then created automatically.",
   ],
 ])("adds a remedy to the Kubernetes error: %s", (why, remedy) => {
   expect(refusalIn([failed(why, 5)])?.message).toBe(`${why}. ${remedy}`);
@@ -77,7 +77,7 @@ test("gives the same message and remedy for several causes in any order", () => 
     refusalIn([failed(`Pod "shop-0-0" is invalid: [${list.join(", ")}]`, 5)])?.message;
   expect(said(causes)).toBe(said([...causes].reverse()));
   expect(said(causes)).toContain(
-    "A LimitRange of this namespace gives the limit: set spec.resources.limits;",
+    "The limit comes from a LimitRange in this namespace: set spec.resources.limits;",
   );
 });
 
@@ -99,7 +99,7 @@ test("names every instance with a rejected pod in Stalled, until the pods exist"
   expect(w.condition("Stalled")).toEqual({
     status: "True",
     reason: "QuotaExceeded",
-    message: `Kubernetes cannot create the pods for shop-0, shop-1, shop-2: ${LACKS}. Set it in spec.resources; then it goes on by itself.`,
+    message: `Kubernetes cannot create the pods for shop-0, shop-1, shop-2: ${LACKS}. Set the required requests and limits in spec.resources; the pod is then created automatically.`,
   });
   expect(w.condition("Ready")).toMatchObject({ status: "False", reason: "QuotaExceeded" });
   expect(w.events("Refused")).toHaveLength(1);

@@ -38,7 +38,7 @@ test("restarts each instance once: the replicas in turn, and the primary after a
   restart("2026-11-21T12:00:00Z", ...VOTERS);
   await next();
   expect(gone()).toEqual(["shop-2-0"]);
-  expect(w.events("Restarted")).toEqual(["Restarts shop-2: requested by kubectl rollout restart."]);
+  expect(w.events("Restarted")).toEqual(["Restarting shop-2: requested by kubectl rollout restart."]);
   await next();
   await next();
   expect(gone()).toEqual(["shop-2-0", "shop-1-0"]);

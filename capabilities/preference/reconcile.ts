@@ -55,9 +55,8 @@ function busyWith(context: Context): string | undefined {
   if (exchange) return `MySQLRestore ${exchange.name} to be concluded`;
   if (backups?.active !== undefined) return `MySQLBackup ${backups.active} to complete`;
   if (rollout && rollout.outdated.length > 0) return "the rolling restart to complete";
-  if (scaling(context) !== undefined) return "scaling to complete";
   const isClosed = maintenance?.restarts === "window" && !isOpen(maintenance.windows, now);
-  return pendingEffect(context) ?? (isClosed ? "a maintenance window" : undefined);
+  return scaling(context) ?? pendingEffect(context) ?? (isClosed ? "a maintenance window" : undefined);
 }
 
 /** Returns the name of the MySQLOperation that made this member the primary, if any. */

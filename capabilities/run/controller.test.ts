@@ -282,7 +282,7 @@ describe("with two watched namespaces", () => {
     await pass(30 * MINUTE);
     expect([dead(), unready(), refused()]).toEqual([[], [], ["lost"]]);
     // Logged at 0, 5 and 15 minutes, regardless of the number of requests.
-    expect(lines.filter(({ message }) => message.includes("left out"))).toHaveLength(3);
+    expect(lines.filter(({ message }) => message.includes("skipping a namespace"))).toHaveLength(3);
     const before = api.asked.filter((namespace) => namespace === "lost").length;
     await pass(10 * MINUTE);
     const perMinute = (api.asked.filter((namespace) => namespace === "lost").length - before) / 10;
@@ -293,7 +293,7 @@ describe("with two watched namespaces", () => {
     api.put(clusterIn("lost"));
     await pass(90_000);
     expect([dead(), refused()]).toEqual([[], []]);
-    expect(lines.at(-1)).toMatchObject({ namespace: "lost", message: "namespace is looked after again" });
+    expect(lines.at(-1)).toMatchObject({ namespace: "lost", message: "access to the namespace is restored" });
     expect(cache.syncedIn("lost")).toBe(true);
     expect(ran).toContain("lost/shop");
     // Changes now arrive through the watch, without waiting for a resync.

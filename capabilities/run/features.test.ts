@@ -64,8 +64,8 @@ describe("a name conflict in an additional reconciler", () => {
     await w.ready();
     const { status, reason, message } = w.condition("Stalled");
     expect({ status, reason }).toEqual({ status: "True", reason: "NameTaken" });
-    expect(message).toMatch(/^Deployment retail\/shop-proxy is not ours/);
-    expect(message).not.toContain("no pod is made");
+    expect(message).toMatch(/^Deployment retail\/shop-proxy is not managed by Porpoise/);
+    expect(message).not.toContain("No pods are created");
   });
 });
 

@@ -13,7 +13,7 @@ import { rfc3339 } from "../../../kube/time";
 import type { Reconciler } from "../reconciler";
 import { bad, good, namesOf, stuck, type Condition, type Facts, type Finding } from "./facts";
 import { hasNoAccounts, progress } from "./progress";
-import { isRolling, scaling } from "./scaling";
+import { isRolling, moves } from "./scaling";
 import { isStarting, starting, stopping } from "./stopped";
 import { longWaits } from "./waits";
 import { formatCount } from "../../../lib/formatCount";
@@ -88,8 +88,8 @@ function reconciling(facts: Facts): Finding {
   if (restoring) return busy(restoring.isCreation === true ? "Creating" : "Restoring", restoring.message);
   if (!initialised || hasNoAccounts(cluster, members)) return busy("Creating", progress(members.all));
   if (isStarting(cluster, members)) return busy("Updating", starting(members));
-  const change = scaling(facts);
-  if (change !== undefined) return busy("Scaling", `${change}.`);
+  const changes = moves(facts);
+  if (changes.length > 0) return busy("Scaling", `${changes.join(". ").slice(0, 500)}.`);
   const step = rollingStep(observed);
   return step === undefined
     ? bad("Reconciling", GOOD, "No changes are in progress.")

@@ -10,10 +10,10 @@ interface Seen {
   readonly observed: Partial<Observed>;
 }
 
-/** Returns sentences without the final full stop, or undefined if the membership is not changing. */
+/** Returns a `waitsFor` phrase, or undefined if the membership is not changing. */
 export function scaling(seen: Seen): string | undefined {
   const all = moves(seen);
-  return all.length === 0 ? undefined : all.join(". ").slice(0, 500);
+  return all.length === 0 ? undefined : `scaling to complete (${all.join(". ").slice(0, 475)})`;
 }
 
 /** Returns one line per member, with what it is waiting for. */
