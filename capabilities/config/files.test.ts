@@ -64,7 +64,7 @@ test("invalid lines of an option file are ignored and reported, and the other li
     status: "False",
     reason: "Rejected",
     message:
-      "Left out of ConfigMap tuning, my.cnf: line 4: port belongs to Porpoise; got 3306. Remove it. line 5: max_conections unknown to MySQL 9.7.4. Use max_connections. line 6: max_connections must be 1 to 100000; got lots. Set a whole number.",
+      "Ignored in ConfigMap tuning, my.cnf: line 4: port is managed by Porpoise; got 3306. Remove it. line 5: max_conections unknown to MySQL 9.7.4. Use max_connections. line 6: max_connections must be 1 to 100000; got lots. Set a whole number.",
   });
   tuning("sql_mode=ANSI");
   await w.run();
@@ -78,7 +78,7 @@ test("a new cluster waits for a missing option file, and a running cluster keeps
   expect(w.condition("Stalled")).toMatchObject({
     status: "True",
     message:
-      "spec.configFrom: ConfigMap tuning does not exist; Secret more does not exist. Make it, and the cluster begins.",
+      "spec.configFrom: ConfigMap tuning does not exist; Secret more does not exist. The cluster will be created once you add it.",
   });
   await ready();
   w.kube.objects.delete("ConfigMap retail/tuning");

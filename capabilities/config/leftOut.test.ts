@@ -22,14 +22,14 @@ test("a newly reserved option is reported on an existing cluster and rejected on
     status: "False",
     reason: "Rejected",
     message:
-      "Ignored in spec.config: replica_exec_mode belongs to Porpoise: a replica must not pass over rows that differ. Remove this option.",
+      "Ignored in spec.config: replica_exec_mode is managed by Porpoise: a replica must not skip rows that differ. Remove this option.",
   });
   expect([w.condition("Ready").status, w.condition("Stalled").status]).toEqual(["True", "False"]);
   expect(w.events("Refused")).toHaveLength(1);
   const said = (next: MySQLClusterSpec, previous?: ReturnType<typeof shop>): string[] =>
     validateConfig({ next: shop(next), ...(previous && { previous }), facts: {} }).map(formatProblem);
   expect(said(OLD)).toEqual([
-    "spec.config.replica_exec_mode: belongs to Porpoise: a replica must not pass over rows that differ; got IDEMPOTENT. Remove it.",
+    "spec.config.replica_exec_mode: is managed by Porpoise: a replica must not skip rows that differ; got IDEMPOTENT. Remove it.",
   ]);
   const taken = shop(OLD, { metadata: { generation: 1 }, status: { observedGeneration: 1 } });
   expect(said({ ...OLD, instances: 5 }, taken)).toEqual([]);

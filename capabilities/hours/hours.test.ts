@@ -82,7 +82,9 @@ test("stops a cluster in the evening once it is healthy, and starts it in the mo
   played.agents.members.set("shop-2", { ...ill, ready: false });
   await played.run();
   expect(isStopped()).toBe(false);
-  expect(played.cluster().status?.pending?.[0]).toContain("stops by its hours: waits for shop-2");
+  expect(played.cluster().status?.pending?.[0]).toContain(
+    "Stopping the cluster on schedule: waiting for shop-2",
+  );
   played.serve(VOTERS);
   await played.run();
   expect(isStopped()).toBe(true);

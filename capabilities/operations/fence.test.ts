@@ -46,7 +46,7 @@ test("fence stops mysqld and records the requester, and unfence starts it again"
   expect(w.status("off").result).toBe(
     "Fenced shop-2: mysqld is stopped. To undo this, run: kubectl porpoise unfence shop-2",
   );
-  expect(w.condition("Replicating").message).toBe("Not serving: shop-2 is fenced.");
+  expect(w.condition("Replicating").message).toBe("Not all members are ready. shop-2: is fenced.");
 
   ask("on", "unfence", ["shop-2"]);
   await w.run();

@@ -13,7 +13,7 @@ export interface HeldOperations extends OperationStore {
   readonly procedures: Procedures;
 }
 
-/** `blocker` follows "Waiting for", as in "shop to be unpaused". Returns the number of operations found. */
+/** `blocker` follows "Waiting for", as in "cluster shop to be unpaused". Returns the number of operations found. */
 export async function holdOperations(store: HeldOperations, why: string): Promise<number> {
   const open = await openOperations(store);
   for (const operation of open) await holdOne(store, operation, why);

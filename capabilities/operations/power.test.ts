@@ -49,7 +49,7 @@ test("the stop operation and the cluster report the same wait in every reconcili
   for (let run = 0; run < 4; run += 1) {
     await w.run();
     const { message = "" } = w.condition("Reconciling");
-    expect(w.waits("stop")).toBe(message.replace(/^Stops: waits/, "Waits"));
+    expect(w.waits("stop")).toBe(message.replace(/^Stopping the cluster: waiting/, "Waiting"));
   }
 });
 

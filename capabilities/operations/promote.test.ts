@@ -108,7 +108,7 @@ test.each([
 });
 
 test.each([
-  ["this cluster does not allow the source", "retail", { trustedNamespaces: [] }, /to admit east/],
+  ["this cluster does not allow the source", "retail", { trustedNamespaces: [] }, /to allow namespace east/],
   ["the source follows a third cluster", "east", { replicaOf: { cluster: "north" } }, /third cluster/],
 ])("changes nothing while %s", async (_, namespace, spec, reason) => {
   await w.kube.patch(siteRef(namespace), { spec });

@@ -90,7 +90,7 @@ test("an operation waits while its cluster is paused and starts afterwards", asy
   w.change({ paused: true });
   w.ask("act", { type: "switchover" });
   expect(await w.run()).toEqual({ requeueAfterMs: 10_000 });
-  expect(w.waits("act")).toBe("Waiting for shop to be unpaused.");
+  expect(w.waits("act")).toBe("Waiting for cluster shop to be unpaused.");
   expect(w.agents.asked).toEqual([]);
   w.change({});
   await w.run();
@@ -98,8 +98,8 @@ test("an operation waits while its cluster is paused and starts afterwards", asy
 });
 
 describe("a running operation on a paused cluster", () => {
-  const PAUSED = "Waiting for shop to be unpaused.";
-  const HALF = "Waiting for shop to be unpaused, so that a partly completed step can finish.";
+  const PAUSED = "Waiting for cluster shop to be unpaused.";
+  const HALF = "Waiting for cluster shop to be unpaused, so that a partly completed step can finish.";
 
   test("a cancelled restart ends immediately", async () => {
     w.ask("act", { type: "restart" });
@@ -123,7 +123,7 @@ describe("a running operation on a paused cluster", () => {
     await w.run();
     expect(w.status("act")).toMatchObject({
       phase: "Failed",
-      result: "Timed out after 1m while waiting for shop to be unpaused.",
+      result: "Timed out after 1m while waiting for cluster shop to be unpaused.",
     });
     expect(w.status("act").conditions?.[1]?.reason).toBe("TimedOut");
     const before = w.deleted("Pod");

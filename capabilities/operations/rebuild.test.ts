@@ -161,7 +161,9 @@ test("rebuild waits while an unmanaged Service has a name that the pod needs, ev
   foreignService("shop-primary");
   w.ask("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
   await w.run();
-  expect(w.waits("act")).toBe("Waiting for Service retail/shop-primary to be out of the way of shop-2.");
+  expect(w.waits("act")).toBe(
+    "Waiting for the name conflict with Service retail/shop-primary to be resolved, because it blocks shop-2.",
+  );
   expect(removed()).toEqual([]);
 });
 

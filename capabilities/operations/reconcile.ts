@@ -181,7 +181,8 @@ function decide(how: Procedure, situation: Situation): Decision {
 function situationOf(context: Context, operation: Operation): Situation {
   const { cluster, members, observed, now } = context;
   const { instances = [] } = observed;
-  const busy = scaling(context);
+  const change = scaling(context);
+  const busy = change && `scaling to complete (${change})`;
   const unseen = pendingEffect(context);
   return {
     operation,

@@ -68,7 +68,7 @@ test("restarts only the named instances and reports what it is waiting for", asy
   await w.run();
   expect(gone()).toEqual(["shop-1-0"]);
   await w.run();
-  expect(w.waits("act")).toBe("Waiting for shop-1 to become ready (has no pod yet).");
+  expect(w.waits("act")).toBe("Waiting for shop-1 to become ready (pod does not exist yet).");
   w.kubernetes();
   await w.run();
   expect(w.status("act")).toMatchObject({ phase: "Succeeded", progress: "1/1" });
@@ -106,7 +106,7 @@ test("a restart that times out reports what it was waiting for and restarts noth
   await w.run();
   expect(w.status("act")).toMatchObject({
     phase: "Failed",
-    result: "Timed out after 10m while waiting for shop-2 to become ready (has no pod yet).",
+    result: "Timed out after 10m while waiting for shop-2 to become ready (pod does not exist yet).",
   });
   expect(w.steps("act")).toContain("restart shop-2 Failed");
   w.kubernetes();

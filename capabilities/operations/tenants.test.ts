@@ -38,7 +38,7 @@ const admit = (...allowedNamespaces: string[]) => {
   w.serve(VOTERS);
 };
 const NOT_ADMITTED =
-  "spec.clusterNamespace: retail/shop does not admit sales. Add it to its allowedNamespaces.";
+  "spec.clusterNamespace: retail/shop does not allow namespace sales. Add sales to spec.allowedNamespaces of retail/shop.";
 
 describe("an operation in another namespace", () => {
   test("is not executed just because its status says Running", async () => {
@@ -109,7 +109,7 @@ describe("an operation in another namespace", () => {
     w.ask("act", { type: "stop" }, "sales");
     await w.sweep();
     expect(w.status("act", "sales").result).toBe(
-      "spec.clusterNamespace: cluster retail/shop does not exist. Make it first, with sales in its allowedNamespaces.",
+      "spec.clusterNamespace: cluster retail/shop does not exist. Create it first, with sales in spec.allowedNamespaces.",
     );
   });
 });

@@ -91,7 +91,7 @@ test("no pod is restarted during a switchover", async () => {
   w.change(STATIC);
   w.serve(VOTERS); // The primary's status does not show the accepted switchover yet.
   expect(await taken(w)).toEqual([]);
-  expect(w.cluster().status?.rollout?.waitingFor).toBe("MySQLOperation act to hand over");
+  expect(w.cluster().status?.rollout?.waitingFor).toBe("MySQLOperation act to complete its switchover");
   w.lead("shop-2", 2);
   expect(await taken(w)).toEqual(["delete Pod retail/shop-1-0"]);
 });
@@ -130,7 +130,7 @@ describe("while an agent is being updated", () => {
     w.change({ ...STATIC, update: { agent: "now" } });
     w.ask("act", forced);
     expect(await taken(w)).toEqual([]);
-    expect(w.waits("act")).toBe("Waiting for shop-2 to run its new agent.");
+    expect(w.waits("act")).toBe("Waiting for shop-2 to start its updated agent.");
   });
 
   test("the next agent is updated once the new agent is running", async () => {

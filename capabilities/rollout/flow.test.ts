@@ -24,7 +24,7 @@ describe("rolling restart", () => {
     expect(podNames()).toEqual(["shop-2-0"]);
     await w.run();
     expect(podNames()).toEqual(["shop-2-0"]); // The pod has not been re-created yet.
-    expect(w.cluster().status?.rollout?.waitingFor).toBe("shop-2 to become ready (has no pod yet)");
+    expect(w.cluster().status?.rollout?.waitingFor).toBe("shop-2 to become ready (pod does not exist yet)");
     w.kubernetes();
     await w.run();
     expect(podNames()).toEqual(["shop-2-0", "shop-1-0"]);

@@ -46,7 +46,9 @@ test("a conflict on a pool's Service blocks the restart of the pool but not of t
   w.kubernetes();
   await w.run();
   expect(restarted()).toEqual(["shop-2-0", "shop-1-0", "shop-0-0"]);
-  expect(waitsFor()).toBe("Service retail/shop-eu to be out of the way of shop-eu-0");
+  expect(waitsFor()).toBe(
+    "the name conflict with Service retail/shop-eu to be resolved, because it blocks shop-eu-0",
+  );
 });
 
 test("a pool that has no pod because of a Service conflict does not block the voters", async () => {
@@ -61,7 +63,9 @@ test("a conflict on the primary Service blocks all restarts and is reported", as
   await changedBeside("shop-primary");
   await w.run();
   expect(restarted()).toEqual([]);
-  expect(waitsFor()).toBe("Service retail/shop-primary to be out of the way of shop-0");
+  expect(waitsFor()).toBe(
+    "the name conflict with Service retail/shop-primary to be resolved, because it blocks shop-0",
+  );
 });
 
 test("a pool is restarted once the conflicting Service is deleted", async () => {

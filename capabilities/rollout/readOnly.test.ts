@@ -22,7 +22,7 @@ test("spec.readOnly is applied by a switchover without restarts, and is shown in
     status: "False",
     reason: "ReadOnly",
     message:
-      "shop-1 is primary in term 1, and refuses writes of clients; reads are served. Set spec.readOnly: false to let clients write.",
+      "shop-1 is the primary in term 1. It serves reads and rejects client writes. Set spec.readOnly: false to allow writes.",
   });
   w.change({ readOnly: false });
   w.serve(["shop-1", "shop-0", "shop-2"], { refusesWrites: true });

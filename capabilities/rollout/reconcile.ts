@@ -48,7 +48,8 @@ async function restartNext(context: Context): Promise<Taken | undefined> {
   const { cluster, members, observed } = context;
   const { strategy } = cluster.spec.update;
   const { exchange } = observed;
-  const before = { busy: scaling(context), settling: pendingEffect(context) };
+  const change = scaling(context);
+  const before = { busy: change && `scaling to complete (${change})`, settling: pendingEffect(context) };
   const step = decideRollout({ members, strategy, exchange, pace: paceOf(context), ...before });
   switch (step.do) {
     case "nothing":
@@ -106,6 +107,6 @@ async function renewNext(context: Context): Promise<Taken | undefined> {
     waitsFor:
       typeof answer === "string"
         ? `${name} to accept the agent update: ${answer}`
-        : `${name} to run its new agent`,
+        : `${name} to start its updated agent`,
   };
 }

@@ -109,7 +109,7 @@ const renewals: RenewalRow[] = [
       instance("shop-2", { status: runs("a") }),
     ],
     more: { sent: new Map([["shop-2", 95_000]]) },
-    step: "wait: shop-2 to run its new agent",
+    step: "wait: shop-2 to start its updated agent",
   },
   {
     name: "does not send a rejected bundle to another member",

@@ -86,7 +86,7 @@ const rows: Row[] = [
       instance("shop-1", old),
       instance("shop-2", { pod: { terminating: true }, status: "silent" }),
     ],
-    step: "wait: shop-2 to become ready (pod is going down)",
+    step: "wait: shop-2 to become ready (pod is terminating)",
   },
   {
     name: "waits for a restarted instance to become ready",
@@ -104,7 +104,7 @@ const rows: Row[] = [
       instance("shop-1", old),
       instance("shop-2", { status: { lagMs: 12_000 } }),
     ],
-    step: "wait: shop-2 to become ready (is behind the primary)",
+    step: "wait: shop-2 to become ready (lagging behind the primary)",
   },
   {
     name: "waits for a failing sidecar in an updated pod",
@@ -134,7 +134,7 @@ const rows: Row[] = [
       instance("shop-1", old),
       instance("shop-2"),
     ],
-    step: "wait: shop-2 to become ready (has no vote yet)",
+    step: "wait: shop-2 to become ready (not a voter yet)",
   },
   {
     name: "waits for a membership change",
@@ -189,7 +189,7 @@ const rows: Row[] = [
       instance("shop-1", { ...old, status: "silent" }),
       instance("shop-2", { ...old, status: BROKEN }),
     ],
-    step: "wait: shop-1 to become ready (agent does not answer)",
+    step: "wait: shop-1 to become ready (agent is not responding)",
   },
   {
     name: "replaces a single instance whose mysqld fails to start",
@@ -202,7 +202,7 @@ const rows: Row[] = [
       instance("shop-0", { ...old, status: primary }),
       instance("shop-1", { ...old, pod: { image: "mysql:8.4" }, status: { dirtyBytes: 3 * 1024 ** 3 } }),
     ],
-    step: "wait: shop-1 to write 3072 MiB to its disk, lest its mysqld is killed before its upgrade",
+    step: "wait: shop-1 to flush 3072 MiB of dirty pages, so that mysqld can shut down cleanly for the upgrade",
   },
   {
     name: "does not wait for dirty pages when the image is unchanged",

@@ -130,7 +130,7 @@ test("a writer does not switch over to a cluster that it has not consented to", 
   w.change({ replicaOf: REPLICA.replicaOf });
   await runAs({ phase: "writes", epoch: 0 });
   expect(w.agents.asked).not.toContain("close shop-0");
-  expect(replicaStatus()?.message).toContain("retail/shop to admit east");
+  expect(replicaStatus()?.message).toContain("retail/shop to allow namespace east");
   w.change(REPLICA);
   await w.run();
   expect(w.agents.asked).toContain("give shop-0");
