@@ -36,7 +36,7 @@ test("expands an extra volume and reports the progress", async () => {
   await w.run();
   const shown = w.cluster().status?.volumes?.find(({ name }) => name === "logs-shop-0-0");
   expect(shown).toMatchObject({ instance: "shop-0", has: "20Gi", wanted: "40Gi" });
-  expect(w.condition("Reconciling").message).toContain("Volume logs of shop-0 grows from 20Gi to 40Gi");
+  expect(w.condition("Reconciling").message).toContain("Expanding volume logs of shop-0 from 20Gi to 40Gi");
 });
 
 test("recreates a deleted extra volume, and keeps one that is removed from the spec", async () => {
