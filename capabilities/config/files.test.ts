@@ -88,7 +88,7 @@ test("a new cluster waits for a missing option file, and a running cluster keeps
   expect(w.condition("ConfigApplied")).toMatchObject({
     reason: "Rejected",
     message:
-      "ConfigMap tuning does not exist: its options stay as they were. Make it, or take it out of spec.configFrom.",
+      "ConfigMap tuning does not exist: the options that were last read remain in effect. Add it, or remove it from spec.configFrom.",
   });
   w.change({ config: { wait_timeout: 60 } });
   w.serve(VOTERS);

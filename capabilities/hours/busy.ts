@@ -27,7 +27,7 @@ export function busyWith(context: Pick<Context, "members" | "observed" | "now">)
   if (filled !== undefined) return `the volume of ${filled} to be restored`;
   if (!members.leader) return "a primary";
   const change = scaling(context);
-  if (change !== undefined) return `scaling to complete (${change})`;
+  if (change !== undefined) return change;
   const behind = unarchived(context);
   if (behind !== undefined) return behind;
   const ill = members.all.flatMap((one) => {

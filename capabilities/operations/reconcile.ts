@@ -181,8 +181,7 @@ function decide(how: Procedure, situation: Situation): Decision {
 function situationOf(context: Context, operation: Operation): Situation {
   const { cluster, members, observed, now } = context;
   const { instances = [] } = observed;
-  const change = scaling(context);
-  const busy = change && `scaling to complete (${change})`;
+  const busy = scaling(context);
   const unseen = pendingEffect(context);
   return {
     operation,

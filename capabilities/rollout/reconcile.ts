@@ -48,8 +48,7 @@ async function restartNext(context: Context): Promise<Taken | undefined> {
   const { cluster, members, observed } = context;
   const { strategy } = cluster.spec.update;
   const { exchange } = observed;
-  const change = scaling(context);
-  const before = { busy: change && `scaling to complete (${change})`, settling: pendingEffect(context) };
+  const before = { busy: scaling(context), settling: pendingEffect(context) };
   const step = decideRollout({ members, strategy, exchange, pace: paceOf(context), ...before });
   switch (step.do) {
     case "nothing":

@@ -117,7 +117,7 @@ function whyFollowing(facts: Facts, missing: number): string | undefined {
   const { cluster } = facts;
   const { archive } = facts.members.leader?.site ?? {};
   if (archive?.until !== undefined)
-    return `Replicating from the binary log archive, which has been received up to ${archive.until}.`;
+    return `Replicating from the binary log archive. This cluster has the transactions committed up to ${archive.until}.`;
   if (archive) return "Replicating from the binary log archive.";
   if (missing > 0) return `This cluster is ${formatCount(missing, "transaction")} behind its source.`;
   if (cluster.spec.replicaOf !== undefined) return undefined;
