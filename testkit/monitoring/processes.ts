@@ -1,4 +1,4 @@
-/** The pod with MySQL's metrics, and a Prometheus that asks it, on loopback. */
+/** Runs the processes of the MySQL metrics pod on loopback. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { openSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
@@ -16,16 +16,16 @@ import { monitoringProgram, type MonitoringProgram } from "./packages";
 
 const PROGRAM = join(__dirname, "../../dist/agent/metrics.js");
 
-/** On a machine with other work. */
+/** Allows for a busy machine. */
 const SLOW_MS = 240_000;
 
 export interface MetricsOptions {
   readonly collectors?: readonly string[];
-  /** Text of a file with queries. */
+  /** The contents of a custom queries file. */
   readonly queries?: string;
 }
 
-/** Processes that a test started; `close` ends them. */
+/** Tracks the processes that a test starts, so that `close` can kill them. */
 export class Started {
   private readonly all: ChildProcess[] = [];
 
@@ -55,7 +55,7 @@ export class Started {
   }
 }
 
-/** The statements that make an account as Porpoise does, by the grants of its MySQLUser. */
+/** Builds the statements that create an account from a MySQLUser's grants, as Porpoise would. */
 export function accountSql(user: string, password: string, grants: readonly WantedGrant[]): string[] {
   const { privileges, dynamic } = grantedBy(grants);
   const account = `'${user}'@'%'`;
@@ -73,11 +73,10 @@ export const wantedGrants = (grants: typeof MONITOR_GRANTS): readonly WantedGran
     ...(preset && { preset }),
   }));
 
-/** Makes the account that the exporter logs in with, on whoever leads. */
 export async function letExporterIn(cluster: Cluster, grants = MONITOR_GRANTS): Promise<void> {
   const statements = accountSql(LOGIN.username, LOGIN.password.replaceAll("'", "''"), wantedGrants(grants));
   const make = async (): Promise<boolean> => {
-    // Without time on the processor a young primary may have handed over again.
+    // Look up the primary on every attempt, because CPU starvation can cause an early failover.
     const primary = await cluster.settled({ limitMs: SLOW_MS });
     for (const statement of statements) await primary.sql(statement);
     return true;
@@ -88,16 +87,16 @@ export async function letExporterIn(cluster: Cluster, grants = MONITOR_GRANTS): 
 export interface Pod {
   readonly url: string;
   readonly folder: string;
-  /** The one that Prometheus asks. */
+  /** The metrics sidecar, which Prometheus scrapes. */
   readonly program: ChildProcess;
   readonly exporter: ChildProcess;
-  /** What Prometheus gets. */
+  /** Scrapes the pod. */
   metrics(): Promise<string>;
 }
 
 export const LOGIN = { username: "mysqld_exporter", password: "a$b#c'd-%(e)s" } as const;
 
-/** mysqld_exporter and our program beside it, at two ports from this one on. */
+/** Starts the metrics sidecar on `port` and mysqld_exporter on the next port. */
 export async function startMetrics(
   started: Started,
   cluster: Cluster,
@@ -129,7 +128,7 @@ export async function startMetrics(
   const exporter = started.program("prometheus-mysqld-exporter", words, { [DOLLAR_VARIABLE]: "$" });
   const program = started.run("metrics", [NODE, PROGRAM, own("config.json")]);
   const url = `http://127.0.0.1:${port}/metrics`;
-  // A machine with other work takes longer than Prometheus would wait.
+  // A scrape on a busy machine can exceed the usual Prometheus timeout.
   const headers = { "x-prometheus-scrape-timeout-seconds": "60" };
   const metrics = async (): Promise<string> => (await fetch(url, { headers })).text();
   const isUp = async (): Promise<boolean> => /^mysql_up\{.*\} 1$/m.test(await metrics().catch(() => ""));

@@ -1,4 +1,4 @@
-/** Debian's Prometheus on loopback, with our rules: what it answers, and whom it would wake. */
+/** Runs Debian's Prometheus on loopback with Porpoise's rules, and queries its metrics and alerts. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { dump } from "js-yaml";
@@ -22,7 +22,7 @@ interface Answer<T> {
   readonly data?: { readonly result: readonly T[] };
 }
 
-/** In seconds. */
+/** All values are in seconds. */
 export interface Span {
   readonly from: number;
   readonly to: number;
@@ -36,26 +36,28 @@ export interface Course {
 
 export interface Prometheus {
   ask(query: string): Promise<readonly Sample[]>;
-  /** Its values over a time. */
   range(query: string, span: Span): Promise<readonly Course[]>;
-  /** Names of the alerts that fire. */
+  /** Returns the names of the firing alerts. */
   firing(): Promise<readonly string[]>;
-  /** It goes by these rules from now on, and keeps what it knows. Their groups have other names. */
+  /**
+   * Replaces the rules and keeps the data. The group names must change, because that is how the reload is
+   * detected.
+   */
   follow(groups: readonly RuleGroup[]): Promise<void>;
-  /** It asks nobody until it is told to go on. */
+  /** Suspends or resumes the Prometheus process. */
   rest(isResting: boolean): void;
-  /** What it has stored so far, as blocks. @returns their folder */
+  /** Takes a TSDB snapshot and returns its directory. */
   snapshot(): Promise<string>;
 }
 
 export interface PrometheusOptions {
   readonly port: number;
-  /** As in prometheus.yaml. */
+  /** The `scrape_configs` of prometheus.yaml. */
   readonly scrapes: readonly object[];
   readonly intervalSeconds: number;
-  /** Default: those for all clusters, and for the controller. */
+  /** Defaults to the rules for all clusters and for the controller. */
   readonly rules?: readonly RuleGroup[];
-  /** Address of an Alertmanager. */
+  /** The address of an Alertmanager. */
   readonly wakes?: string;
 }
 
@@ -121,7 +123,7 @@ export async function startPrometheus(started: Started, options: PrometheusOptio
   return { ask, range, firing, follow, rest, snapshot };
 }
 
-/** Panels of the dashboard that would show nothing, with the query that finds nothing. */
+/** Returns "<panel>: <query>" for every dashboard query that has no data. */
 export async function emptyPanels(
   { ask }: Prometheus,
   dashboard: Dashboard,

@@ -1,7 +1,6 @@
 /**
- * Alerts by their cause: Debian's Prometheus and Alertmanager, somebody who is woken, and the seconds until
- * he is. The rules are those that are shipped, without the time that a cause has to last (`for`): what is
- * measured is how soon it is noticed, and how soon it clears.
+ * Triggers alerts through real faults, using Debian's Prometheus and Alertmanager, and measures how quickly
+ * each one fires and resolves. It uses the shipped rules with `for` set to zero.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -17,10 +16,10 @@ import { installMonitoring } from "./packages";
 import { Started } from "./processes";
 import { startPrometheus } from "./prometheus";
 
-/** Of Prometheus, in seconds: twice as often as it is wise in earnest. */
+/** This scrapes twice as often as is advisable in production. */
 const LOOKS_S = 5;
 const LIMIT_MS = 120_000;
-/** As the test clusters are called. */
+/** The namespace and name of the test clusters. */
 const SCOPE = { namespace: "retail", cluster: "shop" };
 
 const AT_ONCE: readonly RuleGroup[] = [...clusterGroups(SCOPE), ...installationGroups()].map(
@@ -31,16 +30,16 @@ const AT_ONCE: readonly RuleGroup[] = [...clusterGroups(SCOPE), ...installationG
 );
 
 export interface Cause {
-  /** @returns when the cause was there, where that took longer than a moment: ms since 1970 */
+  /** Injects the fault. If that takes a while, returns when it took effect, in epoch milliseconds. */
   readonly begins: () => Promise<number | void>;
-  /** @returns when it was gone, likewise */
+  /** Reverts the fault. If that takes a while, returns when the fault ended. */
   readonly ends: () => Promise<number | void>;
-  /** For the alert to come, and for it to clear. */
+  /** The timeout for the alert to fire, and again for it to resolve. */
   readonly limitMs?: number;
 }
 
 export class Trial {
-  /** What each alert took, for the page (docs/monitoring.md). */
+  /** The timings of each alert, as table rows for docs/monitoring.md. */
   private readonly table: string[] = [];
 
   private constructor(
@@ -49,8 +48,8 @@ export class Trial {
   ) {}
 
   /**
-   * `begin` may start programs, and says at which addresses Prometheus asks. It and Alertmanager listen at
-   * `port` and two above it.
+   * `startTargets` starts any processes and returns the addresses to scrape. Prometheus listens on `port`,
+   * and Alertmanager on `port + 2`.
    */
   static async start(port: number, begin: (started: Started) => Promise<readonly string[]>): Promise<Trial> {
     await installMonitoring();
@@ -73,13 +72,15 @@ export class Trial {
     }
   }
 
-  /** The alert fires by the cause, and clears when it is gone. */
   async play(name: string, cause: Cause): Promise<void> {
     const clears = await this.wakes(name, cause);
     await clears();
   }
 
-  /** The alert fires by the cause, which then ends. @returns what waits until it clears */
+  /**
+   * Injects the fault, waits for the alert and reverts the fault. The returned function waits for the alert
+   * to resolve.
+   */
   async wakes(name: string, { begins, ends, limitMs = LIMIT_MS }: Cause): Promise<() => Promise<void>> {
     await this.pager.calms(name, limitMs);
     const from = Date.now();

@@ -1,4 +1,4 @@
-/** One line for each thing that the plugin's verbs can do, and the objects that they need. */
+/** A sample command line for each action of the kubectl plugin, and the resources that the actions need. */
 import type { MySQLBackup } from "../../api/kinds/mysqlbackup";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { MySQLUser } from "../../api/kinds/mysqluser";
@@ -58,7 +58,6 @@ export const ACT_SPEC: MySQLClusterSpec = {
   },
 };
 
-/** A good backup of the cluster that ended then. */
 export const goodBackup = (name: string, endTime: string): MySQLBackup => ({
   ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackup", metadata: { name, namespace: "retail" } },
   spec: { cluster: "shop" },

@@ -1,4 +1,4 @@
-/** A person at a terminal that remembers what it showed, and the Kubernetes he works on: a Map. */
+/** Runs CLI commands in process, with a fake terminal and an in-memory Kubernetes API. */
 import { pathOf } from "../../kube/client";
 import type { KubeObject, Ref } from "../../kube/objects";
 import { KubeError, type Page, type Query, type WatchListener } from "../../kube/port";
@@ -11,30 +11,30 @@ import { run } from "../../cli/plugin/frame/run";
 import { VERBS } from "../../cli/plugin/verbs";
 import { FakeKube } from "../controller/fakes";
 
-/** "pods", "porpoise.dev/mysqlclusters", "pods/log": a kind as rights name it. */
+/** Returns a name such as "pods", "porpoise.dev/mysqlclusters" or "pods/log". */
 export function resourceOf({ apiVersion, kind }: Pick<Ref, "apiVersion" | "kind">, part = ""): string {
   const plural = pathOf({ apiVersion, kind }).split("/").at(-1) ?? "";
   const group = apiVersion.includes("/") ? `${apiVersion.split("/")[0]}/` : "";
   return `${group}${plural}${part}`;
 }
 
-/** Refuses as Kubernetes does whatever `mayDo` does not allow. */
+/** Responds with 403, as Kubernetes would, to any request that `mayDo` does not allow. */
 export class PlayedApi extends FakeKube implements Api {
   override readonly objects: Map<string, KubeObject>;
   mayDo: (verb: string, resource: string) => boolean = () => true;
-  /** Lines by pod and container, as "shop-0-0/mysql". */
+  /** Log lines by pod and container, such as "shop-0-0/mysql". */
   readonly logs = new Map<string, readonly string[]>();
-  /** What /version and its like answer. */
+  /** Responses for raw paths such as /version. */
   readonly pages = new Map<string, unknown>();
-  /** What admission says to the next objects. */
+  /** The admission warnings to return for subsequent writes. */
   warnings: readonly string[] = [];
-  /** What admission says to a change that it does not let pass. */
+  /** If set, admission rejects dry-run patches with this message. */
   refusal: string | undefined;
   warned: (text: string) => void = () => undefined;
-  /** "list pods", in order. */
+  /** The requests received, in order, such as "list pods". */
   readonly asked: string[] = [];
 
-  /** @param kube whose objects these are, where others play, too */
+  /** Pass `kube` to share its objects, for example with a controller under test. */
   constructor(kube?: FakeKube) {
     super();
     this.objects = kube?.objects ?? new Map();
@@ -135,24 +135,24 @@ class Paper implements Sink {
   }
 }
 
-/** Types commands; each answer is what one would see, and the exit code. */
+/** Runs commands and returns their output and exit code. */
 export class Person {
   readonly api: PlayedApi;
   readonly environment: Record<string, string> = {};
-  /** Programs that were run, as "kubectl exec …". */
+  /** The external commands that were run, such as `kubectl exec`. */
   readonly programs: (readonly string[])[] = [];
-  /** What programs write that are run beside the terminal. */
+  /** Supplies the result of an external command whose output the CLI captures. */
   written: (program: readonly string[], input: string) => Answered = () => ({ code: 0, out: "", err: "" });
   readonly files = new Map<string, Buffer>();
-  /** What he answers, in order. */
+  /** The user's replies to prompts, in order. */
   answers: string[] = [];
   /** Each question, preceded by everything that was printed before it. */
   readonly prompts: string[] = [];
-  /** The switches that the last connection was made with. */
+  /** The global flags of the most recent connection. */
   common: CommonSwitches | undefined;
   nowMs = Date.parse("2026-11-21T12:00:00Z");
   isAtTerminal = false;
-  /** Called with each pause, as the world goes on meanwhile. */
+  /** Called whenever the command sleeps, so that a test can change the cluster in the meantime. */
   meanwhile: () => void | Promise<void> = () => undefined;
   private interrupt = new AbortController();
 
@@ -164,7 +164,7 @@ export class Person {
     this.api = new PlayedApi(kube);
   }
 
-  /** Ctrl-C. */
+  /** Simulates Ctrl-C. */
   stop(): void {
     this.interrupt.abort();
   }

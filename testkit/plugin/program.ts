@@ -1,4 +1,4 @@
-/** `kubectl porpoise` as it is typed: kubectl finds the program on the PATH. */
+/** Runs the real `kubectl porpoise`, with the plugin on the PATH. */
 import { execFile } from "node:child_process";
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,10 +10,10 @@ import type { Admin } from "../../sandbox/kube";
 
 const FOLDER = join("out", "plugin");
 
-/** Bundles the present sources. @returns the directory that belongs on the PATH */
+/** Bundles the current sources and returns the directory to add to the PATH. */
 export async function buildPlugin(): Promise<string> {
   const folder = join(CHECKOUT, FOLDER);
-  // As the package has it (scripts/package.ts).
+  // These options match those of the npm package (scripts/package.ts).
   const form = { define: await pageDefinition(), plugins: [loginsAlone] };
   await bundleOne(CHECKOUT, "cli/plugin/main.ts", join(FOLDER, "plugin.js"), form);
   const program = join(folder, "kubectl-porpoise");
@@ -30,7 +30,7 @@ export interface Typed {
 
 export type Type = (...line: readonly string[]) => Promise<Typed>;
 
-/** Each call of the answer types a line behind `kubectl porpoise`, without a terminal. */
+/** Returns a function that runs `kubectl porpoise` with the given arguments, without a terminal. */
 export async function pluginOf({ kubeconfig, kubectl }: Admin, limitMs = 60_000): Promise<Type> {
   const PATH = `${await buildPlugin()}:${process.env["PATH"]}`;
   const options = { env: { ...process.env, KUBECONFIG: kubeconfig, PATH, TZ: "UTC" }, timeout: limitMs };

@@ -1,4 +1,4 @@
-/** `backup.js archive` as a process: what it is told, what it says, and what it has stored. */
+/** Runs the binary log archiver (`backup.js archive`) as a process, and reads its state and stored files. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
@@ -13,9 +13,9 @@ import { waitUntil } from "../waits";
 import { startJob, type Job } from "./backupJob";
 
 export interface ArchiveOptions extends Partial<ArchiveConfig> {
-  /** For its files. */
+  /** The archiver's working directory. */
   readonly directory: string;
-  /** With the folder `store`. */
+  /** The parent of the `store` directory. */
   readonly home: string;
   readonly clusterId: string;
   readonly port: number;
@@ -23,7 +23,7 @@ export interface ArchiveOptions extends Partial<ArchiveConfig> {
   readonly tls: string;
 }
 
-/** One archive of a cluster. Whoever starts it ends it. */
+/** A running archiver. The caller must stop it. */
 export class Archive {
   private constructor(
     private readonly job: Job,
@@ -48,7 +48,7 @@ export class Archive {
     return this.job.lines().filter((line): line is ArchiveState => "at" in (line as object));
   }
 
-  /** What it says next, or said last, until this holds. */
+  /** Waits until the latest reported state satisfies the predicate, and returns that state. */
   async says(
     what: string,
     holds: (state: ArchiveState) => boolean,
@@ -72,7 +72,7 @@ export class Archive {
     await this.job.ended;
   }
 
-  /** In order: with a last piece. @returns its exit code */
+  /** Stops the archiver gracefully, so that it uploads a final segment, and returns its exit code. */
   async stop(): Promise<number | null> {
     this.job.child.kill("SIGTERM");
     return (await this.job.ended).code;
@@ -83,7 +83,7 @@ export class Archive {
     return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as ArchiveReached) : undefined;
   }
 
-  /** In order. */
+  /** The archived segments, in order. */
   get pieces(): readonly ArchivedPiece[] {
     return readdirSync(this.log)
       .filter((name) => /^\d+\.json$/.test(name))

@@ -1,4 +1,4 @@
-/** The programs of backup Jobs, run as processes: what a pod would mount is in the cluster's directory. */
+/** Runs backup Jobs as local processes. Files that a pod would mount are in the cluster's directory. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -23,7 +23,6 @@ export interface Ended {
   readonly result: JobResult;
 }
 
-/** A running Job. */
 export class Job {
   readonly progress: JobProgress[] = [];
   readonly ended: Promise<Ended>;
@@ -37,25 +36,26 @@ export class Job {
     });
   }
 
-  /** Whole ones: of one that was killed the last may be cut off. */
+  /**
+   * Parses the JSON lines printed so far. An incomplete last line, as a killed process may leave, is ignored.
+   */
   lines(): unknown[] {
     const whole = this.output.slice(0, this.output.lastIndexOf("\n") + 1);
     return whole.split("\n").flatMap((line) => (line.startsWith("{") ? [JSON.parse(line)] : []));
   }
 
-  /** Resolves when it is in this phase. */
   async reaches(phase: JobProgress["phase"]): Promise<void> {
     const isThere = (): boolean => (this.lines() as JobProgress[]).some((line) => line.phase === phase);
     await waitUntil(`the phase ${phase}`, isThere, 120_000);
   }
 }
 
-/** A program `mysqld` that finds the files of the package. */
+/** Writes a script that runs mysqld with the package's directories, and returns its path. */
 export function mysqldScript(directory: string, { command, config }: MysqlPackage): string {
   const script = join(directory, "mysqld.sh");
   const places = Object.entries(config).map(([name, value]) => `--${name}=${value}`);
-  // Behind --no-defaults, which must be first, and before the Job's own, which has plugins of its own where
-  // data are encrypted.
+  // The path options follow --no-defaults, which must come first. They precede the Job's options, which set
+  // another plugin directory for encrypted data.
   const line = `CALLED="$0" exec ${command} "$first" ${places.join(" ")} "$@" --user=root --secure-file-priv=`;
   writeFileSync(script, `#!/bin/sh\nfirst=\${1:---no-defaults}; [ $# -eq 0 ] || shift\n${line}\n`, {
     mode: 0o755,
@@ -64,14 +64,14 @@ export function mysqldScript(directory: string, { command, config }: MysqlPackag
 }
 
 export interface JobSurroundings {
-  /** What its program is started by, as in `nsenter … node backup.js`. */
+  /** A command prefix, such as the `nsenter …` in `nsenter … node backup.js`. */
   readonly leading?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Another bundle than that of this checkout. */
+  /** The bundle to run. Defaults to that of this checkout. */
   readonly program?: string;
 }
 
-/** Starts `backup.js COMMAND`. `directory` takes its configuration and its temporary files. */
+/** Starts `backup.js <command>`. Its configuration and temporary files go into `directory`. */
 export function startJob(
   directory: string,
   command: string,
@@ -92,7 +92,7 @@ export function startJob(
   return new Job(spawn(first, rest, { env, stdio: ["ignore", "pipe", "pipe"] }));
 }
 
-/** What the controller would write for a backup of `source`. */
+/** Creates the files and configuration that the controller would provide for a backup of `source`. */
 export function backupConfig(
   cluster: Cluster,
   source: Instance,
@@ -117,7 +117,10 @@ export function backupConfig(
   };
 }
 
-/** Of an encrypted cluster: the user's key, and a folder of the Job's own in memory. */
+/**
+ * Points a Job at an encrypted cluster's key, and at a private directory that stands in for its memory
+ * volume.
+ */
 export const encryptionOf = ({ directory, name }: Cluster, job: string): JobEncryption => ({
   ...{ secretName: `${name}-keyring`, key: "key", secret: join(directory, "keyring") },
   folder: join(directory, `memory-${job}`),
@@ -131,5 +134,4 @@ export function restoreConfig(
   return { mysqld: [mysqldScript(cluster.directory, cluster.install)], ...more };
 }
 
-/** What a Job has left of its own in a folder. */
 export const leftIn = (directory: string): string[] => (existsSync(directory) ? readdirSync(directory) : []);

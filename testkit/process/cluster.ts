@@ -1,6 +1,6 @@
 /**
- * A cluster on loopback: real supervisors, agents and mysqlds. The agents publish to files in place of
- * Kubernetes, and the test takes the place of the controller.
+ * A cluster of real supervisors, agents and mysqld processes on loopback. The agents publish to files instead
+ * of Kubernetes, and the test acts as the controller.
  */
 import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -24,55 +24,58 @@ import { mysqlPackage, type MysqlPackage } from "./mysqlPackage";
 
 export { ACCOUNTS, connectApp, Instance, PORTS } from "./instance";
 
-/** Addresses a cluster may grow to. */
+/** Addresses are reserved for this many instances. */
 const CAPACITY = 9;
 
 export interface ClusterOptions {
-  /** Data voters of the first day; default 3. */
+  /** The initial number of voters that hold data. Defaults to 3. */
   readonly members?: number;
-  /** Start on data directories from the cache, not on empty volumes. */
+  /** Starts from cached data directories instead of empty volumes. */
   readonly template?: boolean;
   /**
-   * The data volume of the first instance, moved there before its start; the intent then asks for a backup's
-   * data.
+   * A restored data volume. It is moved to the first instance before startup, and the intent tells the
+   * cluster to bootstrap from it.
    */
   readonly restored?: string;
   readonly clusterId?: string;
-  /** Root file system of an image: supervisors, agents and mysqlds run in it, as in a pod. */
+  /** The root file system of an image in which to run all processes, as in a pod. */
   readonly image?: string;
-  /** Runs supervisors and agents; default the one of our images. */
+  /** The Node.js binary for supervisors and agents. Defaults to the one that Porpoise ships. */
   readonly node?: string;
   /** Directory with the supervisor and agent that pods start with. Defaults to those of this checkout. */
   readonly programs?: string;
-  /** For an agent to start and take an intent; default a minute. */
+  /** The timeout for an agent to start and accept an intent. Defaults to one minute. */
   readonly intentLimitMs?: number;
-  /** One more instance, a witness. */
+  /** Adds a witness. */
   readonly witness?: boolean;
   readonly timing?: Timing;
-  /** The user's key: the data are encrypted. */
+  /** Enables encryption at rest with this key. */
   readonly encryptionKey?: string;
-  /** More of the agents' environment. */
+  /** Additional environment variables for the agents. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Of the user's my.cnf, from the first start on. */
+  /** The user's MySQL options, in effect from the first start. */
   readonly config?: Readonly<Record<string, string>>;
-  /** It begins as a follower of another cluster. */
+  /** Starts the cluster as a replica of another cluster. */
   readonly site?: Intent["site"];
-  /** Third byte of the members' addresses, 127.0.<net>.<1 + n>: clusters beside each other need their own. */
+  /**
+   * The third octet of the members' addresses, 127.0.<net>.<1 + n>. Concurrent clusters need different
+   * values.
+   */
   readonly net?: number;
 }
 
-/** A running cluster; `close` ends its processes and removes its files. */
+/** A running cluster. `close` kills its processes and deletes its files. */
 export class Cluster {
   readonly name = "shop";
   readonly instances: Instance[] = [];
   intent!: Intent;
   readonly install: MysqlPackage;
-  /** So many instances have existed: names are never used twice. */
+  /** The number of instances ever created. Names are never reused. */
   private placed = 0;
   private certificates!: CertificateSource;
   /** Signs the certificates of all members. */
   authority!: TestAuthority;
-  /** As the controller: what of my.cnf goes online stands in every intent. */
+  /** The dynamic options of my.cnf. Like the controller, the harness includes them in every intent. */
   private online: Readonly<Record<string, string>> = {};
 
   private constructor(
@@ -82,7 +85,7 @@ export class Cluster {
     this.install = options.image === undefined ? mysqlPackage() : { command: "mysqld", config: {} };
   }
 
-  /** Starts supervisors and agents and tells them the first intent; waits for nothing. */
+  /** Starts the supervisors and agents and sends the first intent. It does not wait for a primary. */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
     const missing = await bundle();
     if (missing.length > 0) throw new Error(`no bundle of ${missing.join(", ")}`);
@@ -121,7 +124,7 @@ export class Cluster {
     return cluster;
   }
 
-  /** Where every instance is or will be. */
+  /** The address of every current and future instance, by name. */
   get hosts(): Readonly<Record<string, string>> {
     const net = this.options.net ?? 8;
     const of = (_: unknown, at: number): [string, string] => [`${this.name}-${at}`, `127.0.${net}.${at + 1}`];
@@ -138,7 +141,7 @@ export class Cluster {
     return instance;
   }
 
-  /** One more instance, as the controller makes one: the pod, then the intent that wants it. */
+  /** Adds an instance in the controller's order: first the pod, then an intent that includes it. */
   async add({ role, delayMs }: Omit<WantedMember, "name">): Promise<Instance> {
     const instance = this.place(role);
     await instance.start();
@@ -147,7 +150,7 @@ export class Cluster {
     return instance;
   }
 
-  /** Removes these from the intent, of which all but `but` learn; their processes continue. */
+  /** Sends an intent without the named members to all agents but those in `except`. No process is stopped. */
   async unwant(names: readonly string[], but: readonly Instance[] = []): Promise<void> {
     const members = this.intent.members.filter(({ name }) => !names.includes(name));
     await this.putIntent(
@@ -156,15 +159,15 @@ export class Cluster {
     );
   }
 
-  /** Ends the processes of an instance and forgets it. */
+  /** Kills an instance's processes and removes it from `instances`. */
   async drop(instance: Instance): Promise<void> {
     await instance.end();
     this.instances.splice(this.instances.indexOf(instance), 1);
   }
 
   /**
-   * Waits until the primary's configuration has exactly these voters, waits for as many acknowledgements as
-   * they ask for, and no change is under way; its status.
+   * Waits until the primary has exactly these voters, requires the matching number of acknowledgements and
+   * has no membership change in progress. Returns the primary's status.
    */
   async configured(voters: readonly string[], limitMs = 60_000): Promise<MemberStatus> {
     let last: MemberStatus | undefined;
@@ -187,7 +190,9 @@ export class Cluster {
     return last as MemberStatus;
   }
 
-  /** Sends the changed intent to the agents, as the controller does. @throws when one does not take it. */
+  /**
+   * Sends the changed intent to the agents, as the controller does. Throws if an agent does not accept it.
+   */
   async putIntent(change: Partial<Intent>, to = this.instances): Promise<void> {
     this.intent = { ...this.intent, ...change, generation: this.intent.generation + 1 };
     const intent = { ...this.intent, onlineConfig: { ...this.online, ...this.intent.onlineConfig } };
@@ -198,7 +203,10 @@ export class Cluster {
     }
   }
 
-  /** Waits for a primary of a term above `above` that all running members follow; returns it. */
+  /**
+   * Waits for a single primary in a term greater than `above` and for `ready` ready members. Returns the
+   * primary.
+   */
   async settled({ above = 0, limitMs = 60_000, ready = this.instances.length } = {}): Promise<Instance> {
     let seen: MemberStatus[] = [];
     const look = async (): Promise<boolean> => {
@@ -227,7 +235,7 @@ export class Cluster {
     return found;
   }
 
-  /** What clients of `<c>-primary` would reach. */
+  /** Returns the endpoint that clients of `<cluster>-primary` would reach. */
   async endpoint(): Promise<PublishedEndpoint | undefined> {
     return (await readSliceFile(this.boardDirectory, "primary"))?.endpoints[0];
   }
@@ -254,7 +262,7 @@ export class Cluster {
     return Promise.all(tails);
   }
 
-  /** A client with the agents' certificate, as the controller has one. */
+  /** Creates a client that authenticates with the agents' certificate, as the controller does. */
   client(): ReturnType<typeof createPeerClient> {
     return createPeerClient({
       port: PORTS.agent,
@@ -287,7 +295,7 @@ export class Cluster {
     await this.writeConfig(config);
   }
 
-  /** The user's Secret, as the kubelet mounts and changes it. */
+  /** Replaces the files of the encryption key Secret, as the kubelet would. */
   async writeKey(keys: { readonly current?: string; readonly former?: string }): Promise<void> {
     const folder = path.join(this.directory, "keyring");
     await rm(folder, { recursive: true, force: true });
@@ -295,7 +303,7 @@ export class Cluster {
     for (const [name, key] of Object.entries(keys)) await writeFile(path.join(folder, name), key);
   }
 
-  /** The user's my.cnf, as the kubelet changes it: for the next start of each mysqld. */
+  /** Replaces the user's my.cnf, as the kubelet would. Each mysqld reads it at its next start. */
   async writeConfig(options: Readonly<Record<string, string>>): Promise<void> {
     const config = { ...SMALL, ...this.install.config, ...options };
     this.online = onlineOptions(config);

@@ -1,15 +1,15 @@
 /**
- * MySQL of other series than Debian has, for tests that are run with `MYSQL=8.0` or `MYSQL=8.4`:
- * conda-forge's builds, each in a folder of the cache.
+ * Installs conda-forge's builds of the MySQL series that Debian lacks, for tests run with `MYSQL=8.0` or
+ * `MYSQL=8.4`. Unlike sandbox/conda.ts, this is synchronous and also installs dependencies.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
-/** The last patches that conda-forge has. */
+/** The latest patch release of each series on conda-forge. */
 export const PATCHES: Readonly<Record<string, string>> = { "8.0": "8.0.33", "8.4": "8.4.2" };
 
-/** Where MySQL of that series is: in `cache`, installed when it is not there. @throws Error with what to do */
+/** Returns the installation directory of the series in `cache`, installing it first if necessary. */
 export function condaMysql(series: string, cache: string): string {
   const patch = PATCHES[series];
   if (patch === undefined)

@@ -1,6 +1,5 @@
 /**
- * The agents of a cluster of processes as the controller asks them: by the same requests, at the processes'
- * addresses.
+ * The controller's agent client for a loopback cluster. It sends the real requests to the local processes.
  */
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { Agents } from "../../agentClient/agents";
@@ -21,7 +20,7 @@ import type { Cluster } from "./cluster";
 import type { Instance } from "./instance";
 
 export function controllerAgents(cluster: Cluster): Agents {
-  /** "shop-1-0.shop-instances.retail.svc" */
+  /** Resolves a host name such as "shop-1-0.shop-instances.retail.svc". */
   const at = (host: string): Instance => cluster.instance((host.split(".")[0] ?? "").replace(/-0$/, ""));
   return {
     async status({ host }) {

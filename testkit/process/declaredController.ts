@@ -1,6 +1,6 @@
 /**
- * The controller's part for MySQLUsers and MySQLDatabases, on the members of a cluster of processes. Only
- * Kubernetes is played: it is a Map whose changes are told every moment.
+ * Runs the controller for MySQLUsers and MySQLDatabases against a loopback cluster. Only Kubernetes is
+ * simulated: the objects are kept in memory, and a timer replaces the watches.
  */
 import { ANNOTATION, FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { MySQLDatabaseSpec } from "../../api/kinds/mysqldatabase";
@@ -22,14 +22,14 @@ import { PORTS } from "./instance";
 const NAMESPACE = "retail";
 const WATCH_MS = 100;
 const PATIENCE_MS = 240_000;
-/** It shows none: the processes are asked with the cluster's own. */
+/** The loopback agent client ignores these and uses the cluster's certificate. */
 const NO_CREDENTIALS = { certificate: "", key: "", authority: "" };
 
 export class DeclaredController {
   readonly kube = new FakeKube();
-  /** What the controller logged. */
+  /** The controller's log lines. */
   readonly logged: string[] = [];
-  /** The controller's clock is so far ahead. */
+  /** How far the controller's clock is ahead of real time. */
   aheadMs = 0;
   private readonly controller: DeclaredObjects;
   private readonly timers: readonly NodeJS.Timeout[];
@@ -69,7 +69,7 @@ export class DeclaredController {
     return new Date(Date.now() + this.aheadMs);
   }
 
-  /** As the cluster's run does it. */
+  /** Tells the controller which member is the primary, as the cluster's reconcile would. */
   private async findLeader(): Promise<void> {
     const all = await Promise.all(this.cluster.instances.map((each) => each.status().catch(() => undefined)));
     const primary = all.find((status) => status?.role === "primary" && status.ready);
@@ -101,7 +101,7 @@ export class DeclaredController {
     this.apply("MySQLDatabase", name, spec);
   }
 
-  /** kubectl apply */
+  /** Simulates `kubectl apply`. */
   private apply(kind: Declared["kind"], name: string, spec: object): void {
     const stored = this.find(kind, name);
     const { generation = 0, uid = `u${(this.uids += 1)}` } = stored?.metadata ?? {};
@@ -114,7 +114,7 @@ export class DeclaredController {
     this.kube.put({ ...object, spec: { cluster: "shop", ...spec } } as Declared);
   }
 
-  /** kubectl delete */
+  /** Simulates `kubectl delete`. */
   delete(kind: Declared["kind"], name: string): void {
     const stored = this.find(kind, name);
     const deletionTimestamp = this.now().toISOString();
@@ -125,7 +125,7 @@ export class DeclaredController {
     return this.kube.find<Declared>(`${kind} ${NAMESPACE}/${name}`);
   }
 
-  /** Waits until the object says that MySQL has it as it is written now. */
+  /** Waits until the resource is Ready at its current generation. */
   async ready(kind: Declared["kind"], name: string): Promise<Declared> {
     return waitFor(`${kind} ${name}`, { deadlineMs: PATIENCE_MS }, () => {
       const found = this.find(kind, name);
@@ -136,20 +136,20 @@ export class DeclaredController {
     });
   }
 
-  /** In clear; undefined = there is no such Secret. */
+  /** Returns a Secret's decoded values, or undefined if it does not exist. */
   secret(name: string): Readonly<Record<string, string>> | undefined {
     const data = this.kube.find<Secret>(`Secret ${NAMESPACE}/${name}`)?.data;
     const clear = ([key, value]: [string, string]) => [key, Buffer.from(value, "base64").toString()];
     return data && (Object.fromEntries(Object.entries(data).map(clear)) as Record<string, string>);
   }
 
-  /** kubectl edit secret */
+  /** Simulates `kubectl edit secret`. */
   editSecret(name: string, values: Readonly<Record<string, string>>): void {
     const stored = this.kube.find<Secret>(`Secret ${NAMESPACE}/${name}`);
     if (stored) this.kube.put({ ...stored, data: { ...stored.data, ...encoded(values) } } as Secret);
   }
 
-  /** `user`: whose it may be read for. */
+  /** `user` adds the label that allows that MySQLUser to use the Secret. */
   putSecret(name: string, values: Readonly<Record<string, string>>, user?: string): void {
     const labels = user === undefined ? {} : { [LABEL.user]: user };
     const metadata = { name, namespace: NAMESPACE, labels };

@@ -1,15 +1,15 @@
 /**
- * Programs in the root file system of an image, as a container of a pod has it: read-only, as the user of our
- * pods, and nothing of this machine but folders that are named.
+ * Runs programs in an image's root file system as a container would: read-only, as the pod's user, and with
+ * only the listed host directories visible.
  */
 import { execFileSync } from "node:child_process";
 
-/** User and group of all our pods (capabilities/cluster/pods/security.ts). */
+/** The user and group of all Porpoise pods (capabilities/cluster/pods/security.ts). */
 const POD_USER = "999:999";
 
 /**
- * $1 = the root file system, $2 = how many folders follow, each of which is where it is here; then the
- * command. All mounts are of this one process and its children.
+ * $1 is the root file system and $2 the number of directories that follow, each of which is mounted at its
+ * host path. The remaining arguments are the command. The mounts are private to the process and its children.
  */
 const ENTER = `set -e
 lower=$1 count=$2; shift 2
@@ -25,13 +25,13 @@ for each in proc dev; do mount --rbind "/$each" "/mnt/root/$each"; done
 mount -o remount,ro /mnt/root
 exec chroot --userspec=${POD_USER} /mnt/root "$@"`;
 
-/** What a command is started by. `folders` are as they are here, and the user of pods may write there. */
+/** Builds a command prefix that enters the image. `folders` are mounted read-write at their host paths. */
 export const enterImage = (root: string, folders: readonly string[]): readonly string[] => [
   ...["unshare", "--mount", "--propagation=private", "sh", "-c", ENTER, "sh"],
   ...[root, String(folders.length), ...folders],
 ];
 
-/** As fsGroup does for a pod's volumes. */
+/** Has the effect that fsGroup has on a pod's volumes. */
 export function giveToPods(folder: string): void {
   execFileSync("chown", ["-R", POD_USER, folder]);
 }

@@ -1,10 +1,9 @@
-/** People at a shop, more and fewer of them by turns: orders, searches, and a report now and then. */
+/** Simulates an online shop with a fluctuating load of orders, searches and occasional reports. */
 import type { Connection } from "mysql2/promise";
 import { connectApp, type Cluster } from "../../process/cluster";
 import { sleep, waitUntil } from "../../waits";
 
 const PEOPLE = 8;
-/** From many people to few and back, ms. */
 const TIDE_MS = 120_000;
 const GOODS = 500;
 
@@ -44,7 +43,7 @@ export class Application {
     await this.work;
   }
 
-  /** Again and again, with a new connection after an error, as behind a Service. */
+  /** Reconnects to the current primary after an error, like a client of the Service. */
   private async always(_at: number, act: (client: Connection) => Promise<void>): Promise<void> {
     let client: Connection | undefined;
     while (!this.isOver)

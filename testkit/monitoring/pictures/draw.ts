@@ -1,12 +1,12 @@
 /**
- * A dashboard as Grafana lays it out, drawn from its own file and Prometheus' answers: the same places,
- * titles, legends and units. Pure.
+ * Renders a Grafana dashboard definition and its data as SVG, with Grafana's layout, titles, legends and
+ * units.
  */
 import type { Unit } from "../../../capabilities/monitoring/dashboards/panel";
 import { picture, shape, text } from "../../command/svg";
 import { written } from "./units";
 
-/** What is read of Grafana's file. */
+/** The fields of a Grafana dashboard file that the renderer uses. */
 export interface Drawn {
   readonly title: string;
   readonly panels: readonly DrawnPanel[];
@@ -28,9 +28,9 @@ export interface Series {
 
 export interface Sheet {
   readonly dashboard: Drawn;
-  /** What its variables say. */
+  /** The selected variable values, as shown in the header. */
   readonly chosen: string;
-  /** By the panel's place in the file. */
+  /** The series of each panel, by its index in the file. */
   readonly series: ReadonlyMap<number, readonly Series[]>;
   readonly fromMs: number;
   readonly toMs: number;
@@ -42,10 +42,10 @@ const ROW = 34;
 const GAP = 8;
 const HEAD = 44;
 const FONT = 11;
-/** Of an average letter at this size. */
+/** The average width of a character at FONT_SIZE. */
 const LETTER = 5.9;
 
-/** As Grafana's classic palette begins. */
+/** The first colours of Grafana's classic palette. */
 const COLOURS = [
   ...["#73bf69", "#f2a93b", "#5794f2", "#e0575b", "#b877d9", "#ff780a", "#37872d", "#8ab8ff", "#c4162a"],
   ...["#705da0", "#8f3bb8", "#3274d9"],
@@ -98,7 +98,6 @@ function panelOf(panel: DrawnPanel, at: number, sheet: Sheet): string[] {
 const noData = ({ x, y, width, height }: Box): string =>
   text("No data", { x: x + width / 2, y: y + height / 2, fill: PALE, "text-anchor": "middle" });
 
-/** What fits into so many pixels. */
 function fitted(words: string, width: number, scale = 1): string {
   const most = Math.floor(width / (LETTER * scale));
   return words.length <= most ? words : `${words.slice(0, Math.max(1, most - 1))}…`;
@@ -110,7 +109,10 @@ interface Figures {
   readonly nowMs: number;
 }
 
-/** The last value of each series; its name only beside others, or where the panel says so. */
+/**
+ * Shows the last value of each series. Names appear only if there are several series or the panel requests
+ * them.
+ */
 function figures(
   { options }: DrawnPanel,
   series: readonly Series[],
@@ -208,7 +210,7 @@ interface Named {
   readonly x: number;
 }
 
-/** In lines, as many as there is room for. */
+/** Wraps the legend into lines, and omits the entries that do not fit. */
 function legendOf(series: readonly Series[], width: number): readonly (readonly Named[])[] {
   const all: Named[][] = [[]];
   let x = 0;
@@ -226,7 +228,7 @@ function legendOf(series: readonly Series[], width: number): readonly (readonly 
   return all;
 }
 
-/** Four to five marks of a round size, and the highest of them, which no value exceeds. */
+/** Chooses a round step that gives four or five ticks, and a top tick that no value exceeds. */
 function scaleOf(most: number, unit: Unit): readonly [top: number, step: number] {
   if (most <= 0) return [1, 1];
   if (unit === "percentunit" && most <= 1 && most > 0.5) return [1, 0.25];

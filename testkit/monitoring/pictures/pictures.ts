@@ -1,4 +1,4 @@
-/** Pictures of dashboards, by what Prometheus knows of a time. */
+/** Captures images of dashboards from the data in Prometheus. */
 import { grafanaOf } from "../../../capabilities/monitoring/dashboards/grafana";
 import type { Dashboard } from "../../../capabilities/monitoring/dashboards/panel";
 import type { Prometheus } from "../prometheus";
@@ -8,11 +8,10 @@ const POINTS = 120;
 
 interface Told {
   readonly fromMs: number;
-  /** Of the variables, as in a regular expression. */
+  /** The value of each dashboard variable, as a regular expression. */
   readonly chosen: Readonly<Record<string, string>>;
 }
 
-/** The dashboard as its file says, in SVG. */
 export async function pictureOf(
   prometheus: Prometheus,
   dashboard: Dashboard,

@@ -13,4 +13,6 @@ test.each<[number, Unit, string]>([
   [1_234, "ops", "1.23K ops/s"],
   [1_000_000 - 60_000, "dateTimeFromNow", "1 min ago"],
   [1_234_567, "short", "1.23 Mil"],
-])("%s as %s: %s", (value, unit, text) => expect(written(value, unit, 1_000_000)).toBe(text));
+])("formats %s in Grafana unit %s as %s", (value, unit, text) =>
+  expect(written(value, unit, 1_000_000)).toBe(text),
+);

@@ -1,4 +1,4 @@
-/** Values as a dashboard writes them, by Grafana's names of units. Pure. */
+/** Formats values in Grafana's units. */
 import type { Unit } from "../../../capabilities/monitoring/dashboards/panel";
 
 const rounded = (value: number): string =>
@@ -6,7 +6,7 @@ const rounded = (value: number): string =>
     ? String(Math.round(value))
     : String(Number(value.toPrecision(3)));
 
-/** In the largest step that it fills. */
+/** Uses the largest unit in which the value is at least 1. */
 function stepped(value: number, base: number, names: readonly string[]): string {
   let [rest, at] = [value, 0];
   while (Math.abs(rest) >= base && at < names.length - 1) [rest, at] = [rest / base, at + 1];
@@ -29,7 +29,7 @@ function time(seconds: number): string {
   return `${count} ${name}${/^(week|day|hour)$/.test(name) && count !== "1" ? "s" : ""}`;
 }
 
-/** `nowMs`: what moments are told from. */
+/** Relative times are measured from `nowMs`. */
 export function written(value: number, unit: Unit, nowMs: number): string {
   switch (unit) {
     case "s":
