@@ -112,7 +112,7 @@ export async function startPrometheus(started: Started, options: PrometheusOptio
       const { data } = (await answer.json()) as { readonly data: { readonly groups: readonly RuleGroup[] } };
       return JSON.stringify(data.groups.map(({ name }) => name).sort()) === JSON.stringify(wanted);
     };
-    await waitUntil("the other rules", isLoaded);
+    await waitUntil("Prometheus to reload its rules", isLoaded);
   };
   const rest = (isResting: boolean): void => void child.kill(isResting ? "SIGSTOP" : "SIGCONT");
   const snapshot = async (): Promise<string> => {

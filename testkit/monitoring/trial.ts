@@ -64,7 +64,7 @@ export class Trial {
         })),
       });
       const areAsked = async (): Promise<boolean> => (await prometheus.ask("up == 1")).length === at.length;
-      await waitUntil("all are asked", areAsked);
+      await waitUntil("all scrape targets to be up", areAsked);
       return new Trial(started, pager);
     } catch (error) {
       await started.close();

@@ -57,12 +57,12 @@ export class Archive {
     const last = (): ArchiveState | undefined => this.states.at(-1);
     try {
       await waitUntil(
-        `the archive says ${what}`,
+        `archiver state: ${what}`,
         () => last() !== undefined && holds(last() as ArchiveState),
         limitMs,
       );
     } catch (error) {
-      throw new Error(`${String(error)}; it says ${JSON.stringify(last())}`, { cause: error });
+      throw new Error(`${String(error)}; last state: ${JSON.stringify(last())}`, { cause: error });
     }
     return last() as ArchiveState;
   }

@@ -88,7 +88,7 @@ export class Cluster {
   /** Starts the supervisors and agents and sends the first intent. It does not wait for a primary. */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
     const missing = await bundle();
-    if (missing.length > 0) throw new Error(`no bundle of ${missing.join(", ")}`);
+    if (missing.length > 0) throw new Error(`failed to bundle ${missing.join(", ")}`);
     const directory = await mkdtemp(path.join(tmpdir(), "porpoise-cluster-"));
     const cluster = new Cluster(directory, options);
     const count = options.members ?? 3;
@@ -134,7 +134,8 @@ export class Cluster {
   private place(role: WantedRole): Instance {
     const ordinal = this.placed;
     const host = this.hosts[`${this.name}-${ordinal}`];
-    if (host === undefined) throw new Error(`the cluster has ${CAPACITY} addresses`);
+    if (host === undefined)
+      throw new Error(`cannot add an instance: all ${CAPACITY} addresses have been used`);
     const instance = new Instance(this, ordinal, host, role);
     this.placed += 1;
     this.instances.push(instance);
@@ -199,7 +200,7 @@ export class Cluster {
     for (const instance of to) {
       const put = async (): Promise<boolean> =>
         (await instance.ask("PUT", "/v1/intent", intent)).status === 200;
-      await waitUntil(`${instance.name} takes the intent`, put, this.options.intentLimitMs);
+      await waitUntil(`${instance.name} to accept the intent`, put, this.options.intentLimitMs);
     }
   }
 
@@ -231,7 +232,7 @@ export class Cluster {
 
   instance(name: string): Instance {
     const found = this.instances.find((each) => each.name === name);
-    if (!found) throw new Error(`no instance ${name}`);
+    if (!found) throw new Error(`instance ${name} does not exist`);
     return found;
   }
 

@@ -13,7 +13,9 @@ export const PATCHES: Readonly<Record<string, string>> = { "8.0": "8.0.33", "8.4
 export function condaMysql(series: string, cache: string): string {
   const patch = PATCHES[series];
   if (patch === undefined)
-    throw new Error(`MYSQL=${series}: there are ${Object.keys(PATCHES).join(", ")} and, without it, 9.7`);
+    throw new Error(
+      `MYSQL=${series} is not supported: use ${Object.keys(PATCHES).join(" or ")}, or unset it for 9.7`,
+    );
   const folder = join(cache, `mysql-${patch}`);
   if (!existsSync(folder)) install(patch, folder);
   return folder;
@@ -27,7 +29,9 @@ function install(patch: string, folder: string): void {
     execFileSync("micromamba", words, { stdio: ["ignore", "ignore", "inherit"] });
   } catch (error) {
     rmSync(partial, { recursive: true, force: true });
-    throw new Error(`MySQL ${patch} comes from conda-forge, by micromamba: install that`, { cause: error });
+    throw new Error(`failed to install MySQL ${patch} from conda-forge: check that micromamba is installed`, {
+      cause: error,
+    });
   }
   renameSync(partial, folder);
 }

@@ -51,7 +51,7 @@ export function controllerAgents(cluster: Cluster): Agents {
       const { status = 0, body } = await at(host).ask("POST", "/v1/recover", wanted);
       return readRecovered(status, body);
     },
-    renew: () => Promise.reject(new Error("this controller brings no agent")),
+    renew: () => Promise.reject(new Error("the test controller does not support agent updates")),
     async goneIn({ host }, _credentials, series) {
       const { status, body } = await at(host).ask("GET", `/v1/gone/${series}`);
       if (status !== 200) throw new Error(body);

@@ -132,7 +132,7 @@ export class DeclaredController {
       const { phase, observedGeneration, conditions = [] } = found?.status ?? {};
       return found && phase === "Ready" && observedGeneration === found.metadata.generation
         ? { value: found }
-        : (conditions.find(({ type }) => type === "Ready")?.message ?? "nobody has looked at it");
+        : (conditions.find(({ type }) => type === "Ready")?.message ?? "not reconciled yet");
     });
   }
 

@@ -13,8 +13,8 @@ export class Application {
 
   private constructor(private readonly cluster: Cluster) {
     this.work = Promise.all([
-      ...Array.from({ length: PEOPLE }, (_, at) => this.always(at, (client) => this.buy(client, at))),
-      this.always(PEOPLE, (client) => this.report(client)),
+      ...Array.from({ length: PEOPLE }, (_, at) => this.always((client) => this.buy(client, at))),
+      this.always((client) => this.report(client)),
     ]);
   }
 
@@ -44,7 +44,7 @@ export class Application {
   }
 
   /** Reconnects to the current primary after an error, like a client of the Service. */
-  private async always(_at: number, act: (client: Connection) => Promise<void>): Promise<void> {
+  private async always(act: (client: Connection) => Promise<void>): Promise<void> {
     let client: Connection | undefined;
     while (!this.isOver)
       try {
@@ -82,6 +82,6 @@ export class Application {
 
 async function open(cluster: Cluster): Promise<Connection> {
   const endpoint = await cluster.endpoint();
-  if (!endpoint) throw new Error("nobody leads");
+  if (!endpoint) throw new Error("the cluster has no primary");
   return connectApp(endpoint.ip, 5_000);
 }
