@@ -1,4 +1,4 @@
-/** One instance of a cluster: the processes of a pod at an address of its own. */
+/** One instance of a loopback cluster: the processes of a pod, on their own loopback address. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createWriteStream, existsSync } from "node:fs";
 import { copyFile, mkdir, readdir, readFile, rm } from "node:fs/promises";
@@ -25,13 +25,13 @@ export const ACCOUNTS = {
   app: { username: "app", password: "app-pw", database: "app" },
 };
 
-/** What an instance needs of its cluster. */
+/** The parts of the cluster that an instance depends on. */
 export interface InstanceHost {
   readonly name: string;
   readonly directory: string;
   /** Every instance's address, by its name. */
   readonly hosts: Readonly<Record<string, string>>;
-  /** Where the agents publish. */
+  /** The directory in which the agents publish endpoints and events. */
   readonly boardDirectory: string;
   readonly install: MysqlPackage;
   readonly options: {
@@ -42,24 +42,23 @@ export interface InstanceHost {
     readonly encryptionKey?: string;
     readonly env?: Readonly<Record<string, string>>;
   };
-  /** With the agents' certificate, as the controller has one. */
+  /** Creates a client that authenticates with the agents' certificate, as the controller does. */
   client(): ReturnType<typeof createPeerClient>;
 }
 
-/** The processes of a pod. */
 export class Instance {
   readonly name: string;
   readonly directory: string;
   readonly logFile: string;
   supervisor: ChildProcess | undefined;
-  /** From the next start on: the mysqld of another image. */
+  /** Overrides the mysqld command from the next start, to simulate an image change. */
   mysqld: string | undefined;
 
   constructor(
     private readonly cluster: InstanceHost,
     readonly ordinal: number,
     readonly host: string,
-    /** A witness's process is another one: without mysqld. */
+    /** A witness runs without mysqld. */
     readonly role: WantedRole = "voter",
   ) {
     this.name = `${cluster.name}-${ordinal}`;
@@ -91,12 +90,12 @@ export class Instance {
     this.supervisor = child;
   }
 
-  /** The pod's emptyDir: a restart of the container keeps what was put there. */
+  /** Stands in for the pod's emptyDir, whose contents survive a container restart. */
   get bin(): string {
     return path.join(this.directory, "bin");
   }
 
-  /** The pod's emptyDir in memory, which a new pod does not have. */
+  /** Stands in for the memory-backed emptyDir, whose contents a new pod does not have. */
   get memory(): string {
     return path.join(this.directory, "memory");
   }
@@ -107,10 +106,10 @@ export class Instance {
       await copyFile(path.join(this.cluster.options.programs ?? BUNDLES, file), path.join(this.bin, file));
   }
 
-  /** The volume is lost; the pod comes back on an empty one. */
+  /** Simulates the loss of the volume by restarting the instance on an empty one. */
   async wipe(): Promise<void> {
     await this.end();
-    // The folder stays: a volume may be mounted there.
+    // Keep the directory itself, because it may be a mount point.
     const data = path.join(this.directory, "data");
     for (const name of await readdir(data)) await rm(path.join(data, name), { recursive: true });
     await this.start();
@@ -123,7 +122,7 @@ export class Instance {
     ).json()) as MemberStatus;
   }
 
-  /** A request of the agent's secure port. */
+  /** Sends a request to the agent's mutual TLS port. */
   async ask(
     method: "GET" | "PUT" | "POST",
     where: string,
@@ -143,7 +142,7 @@ export class Instance {
     }
   }
 
-  /** PUT /v1/agent. */
+  /** Uploads a new agent bundle with PUT /v1/agent. */
   async renew(bundle: string, sha256: string): Promise<{ status: number; body: string }> {
     const client = this.cluster.client();
     const headers = { "content-type": "application/octet-stream", "x-sha256": sha256 };
@@ -168,18 +167,18 @@ export class Instance {
     return pidOf((await this.status()).pid?.agent, `agent of ${this.name}`);
   }
 
-  /** As the agent's own account, over the socket: works whatever the server's state. */
+  /** Runs a statement over the socket as the agent's account, which works in every server state. */
   sql(statement: string): Promise<Record<string, unknown>[]> {
     const { username: user, password } = ACCOUNTS.system;
     return query({ socketPath: path.join(this.directory, "run/mysqld.sock"), user, password }, statement);
   }
 
-  /** As the application, over TCP. */
+  /** Connects over TCP as the application account. */
   connect(): Promise<Connection> {
     return connectApp(this.host, 5_000);
   }
 
-  /** Ends the pod by SIGTERM to PID 1, as the kubelet does. Resolves when it has ended. */
+  /** Sends SIGTERM to the supervisor, as the kubelet does, and waits for it to exit. */
   async terminate(limitMs = 60_000): Promise<void> {
     const child = this.supervisor;
     if (!child || child.exitCode !== null || child.signalCode !== null) return;
@@ -190,11 +189,11 @@ export class Instance {
     clearTimeout(hard);
   }
 
-  /** At the end of a test: kills everything, without a hand-over. */
+  /** Kills all processes, without a switchover. */
   async end(): Promise<void> {
     const child = this.supervisor;
     if (!child?.pid || child.exitCode !== null || child.signalCode !== null) return;
-    child.kill("SIGSTOP"); // Or it would start another agent.
+    child.kill("SIGSTOP"); // Otherwise the supervisor would restart the agent.
     const children = await readFile(`/proc/${child.pid}/task/${child.pid}/children`, "utf8");
     for (const pid of children.split(" ").filter((text) => text !== "")) killIfAny(Number(pid));
     const gone = new Promise((resolve) => child.once("exit", resolve));
@@ -237,8 +236,8 @@ export class Instance {
 }
 
 /**
- * A connection as the application; a dead host costs `connectTimeout` ms, in which TLS and the login must
- * fit.
+ * `connectTimeout` is the time lost on an unreachable host. It must also cover the TLS handshake and the
+ * login.
  */
 export async function connectApp(host: string, connectTimeout = 3_000): Promise<Connection> {
   const { username: user, password, database } = ACCOUNTS.app;
@@ -260,7 +259,7 @@ function killIfAny(pid: number): void {
   try {
     process.kill(pid, "SIGKILL");
   } catch {
-    // Gone already.
+    // The process has already exited.
   }
 }
 

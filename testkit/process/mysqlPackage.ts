@@ -1,7 +1,7 @@
 /**
- * MySQL 9.7 for tests without a container: Debian's package, unpacked into the cache and run by its own
- * dynamic loader, so that the machine's libraries do not matter. `MYSQL=8.0` runs them on another series
- * (condaMysql.ts).
+ * MySQL 9.7 for tests without a container. Debian's package is unpacked into the cache and run with its own
+ * dynamic loader, so the host's libraries do not matter. `MYSQL=8.0` selects another series (see
+ * condaMysql.ts).
  */
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
@@ -16,42 +16,43 @@ export const CACHE = cacheDir();
 const ROOTFS = join(CACHE, "mysqld-rootfs");
 
 const SHIPPED = "9.7";
-/** What the tests run on. */
 export const TESTED_SERIES = process.env["MYSQL"] ?? SHIPPED;
 export const IS_SHIPPED = TESTED_SERIES === SHIPPED;
-/** Its row of the table of series. */
 export const TESTED = abilitiesOf(TESTED_SERIES);
-/** "9.7.4" */
+/** The full version, such as "9.7.4". */
 export const TESTED_VERSION = TESTED.shipped ?? PATCHES[TESTED_SERIES] ?? TESTED_SERIES;
-/** Whether the tested build has this option of its series: conda-forge builds without one. */
+/** conda-forge builds MySQL without NUMA support, so its builds lack one option of their series. */
 export const isBuiltIn = (option: string): boolean => IS_SHIPPED || option !== "innodb_numa_interleave";
 const LOADER = "ld-linux-x86-64.so.2";
 
 export interface MysqlPackage {
-  /** Starts mysqld with this machine's kernel and the package's libraries; the process is mysqld itself. */
+  /** A script that executes mysqld with the package's libraries. mysqld keeps the script's PID. */
   readonly command: string;
-  /** Options that name the package's own files. */
+  /** The MySQL options that point to the package's directories. */
   readonly config: Readonly<Record<string, string>>;
 }
 
 /**
- * As `mysqlPackage`, on a machine that may have none of what that needs; before a process enters a namespace
- * without a network.
+ * Like `prepareMysqlPackage`, but first ensures that the required host tools exist. Call it before entering a
+ * namespace without network access.
  */
 export async function installMysqlPackage(): Promise<void> {
   if (IS_SHIPPED) await requirePackages();
   mysqlPackage();
 }
 
-/** Finds the unpacked package or makes it (10 s, needs root, mmdebstrap and Debian's archive). */
+/**
+ * Unpacks the package unless it is cached, which takes 10 s and needs root, mmdebstrap and Debian's archive.
+ */
 export function mysqlPackage(series = TESTED_SERIES): MysqlPackage {
   const { root, share, plugins } = files(series);
   const command = join(CACHE, `mysqld-as-called${series === SHIPPED ? "" : `-${series}`}.sh`);
   const [loader, ...leading] = program("usr/sbin/mysqld", series);
-  // Called by a link, as an encrypted member's mysqld is, it looks for its components beside that.
+  // An encrypted member starts mysqld through a symlink, and mysqld must look for its components next to that
+  // link.
   const name = `case "\${CALLED:=$0}" in */mysqld) name=$CALLED;; *) name=${leading.at(-1)};; esac`;
   const line = `${name}\nexec ${loader} --argv0 "$name" ${leading.join(" ")} "$@"`;
-  // The same text every time, renamed into place: other test files may start it at this moment.
+  // Replace the script atomically, because other test files may be running it. Its contents never differ.
   const partial = `${command}.${randomUUID()}`;
   writeFileSync(partial, `#!/bin/sh\n${line}\n`, { mode: 0o755 });
   renameSync(partial, command);
@@ -67,7 +68,7 @@ export function mysqlPackage(series = TESTED_SERIES): MysqlPackage {
   };
 }
 
-/** conda-forge has built 8.0 with another default than its makers. */
+/** conda-forge's 8.0 build has a different default character set from Oracle's. */
 const UTF8MB4 = { character_set_server: "utf8mb4" };
 
 function files(series: string): { readonly root: string; readonly share: string; readonly plugins: string } {
@@ -80,9 +81,9 @@ function files(series: string): { readonly root: string; readonly share: string;
   return { root, share: join(root, "share/mysql"), plugins: join(root, "lib/mysql/plugin") };
 }
 
-/** A program of the package, with the package's libraries: what to execute and its first arguments. */
+/** Returns the command that runs a program of the package with the package's libraries. */
 export function program(path: string, series = TESTED_SERIES): [command: string, ...leading: string[]] {
-  // These find their libraries themselves, but a script needs the loader to name them otherwise.
+  // conda-forge's programs find their own libraries, but the wrapper script needs the loader's --argv0.
   if (series !== SHIPPED) return [`/lib64/${LOADER}`, join(condaMysql(series, CACHE), "bin", basename(path))];
   const libraries = ["usr/lib/x86_64-linux-gnu", "usr/lib/mysql/private"].map((each) => join(ROOTFS, each));
   const loader = join(ROOTFS, "usr/lib/x86_64-linux-gnu", LOADER);

@@ -1,8 +1,8 @@
 /** Options for mysqlds and agents that share two cores with a test. */
 
 /**
- * Small and quick (mysql.md, Test servers), but with performance_schema: the agent's progress of a clone
- * needs it.
+ * A small server that starts quickly (mysql.md, Test servers). performance_schema stays on, because the agent
+ * reads clone progress from it.
  */
 export const SMALL = {
   user: "root",
@@ -14,8 +14,8 @@ export const SMALL = {
 };
 
 /**
- * For tests that do not measure how soon a loss is noticed: on a busy machine agents stall for longer than
- * the defaults allow, and an election would disturb the test.
+ * For tests that do not measure failure detection. On a busy machine, agents stall for longer than the
+ * default timeouts, and the resulting election would disturb the test.
  */
 export const PATIENT = {
   timing: { heartbeatMs: 200, electionTimeoutMs: 4_000 },

@@ -1,7 +1,7 @@
-/** A statement on a connection of its own. */
+/** Runs a single SQL statement on a new connection. */
 import { createConnection, type ConnectionOptions } from "mysql2/promise";
 
-/** Its rows. @throws the server's error. */
+/** Returns the result rows, or throws the server's error. */
 export async function query(
   options: ConnectionOptions,
   statement: string,

@@ -36,7 +36,7 @@ export async function buildReleasedPrograms(commit: string): Promise<string> {
   return programs;
 }
 
-/** Sends this checkout's agent to a running instance and waits until it answers. It may not be ready yet. */
+/** Sends this checkout's agent to a running instance and waits until it responds. It may not be ready yet. */
 export async function replaceAgent(instance: Instance): Promise<void> {
   const code = await readFile(join(ROOT, "dist/agent/agent.js"));
   const sha256 = shaOf(code);

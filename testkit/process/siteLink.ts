@@ -1,4 +1,4 @@
-/** `backup.js link` as a process between two clusters on loopback. */
+/** Runs the replication link (`backup.js link`) as a process between two loopback clusters. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { linkLogin } from "../../api/mysql/linkAccount";
@@ -11,14 +11,14 @@ const MEMBERS = { username: "porpoise_repl", password: ACCOUNTS.system.password 
 
 export interface LinkBetween {
   readonly from: Cluster;
-  /** Leads to whoever leads `from`. */
+  /** A Service that routes to the primary of `from`. */
   readonly primary?: Service | undefined;
   readonly archive?: FromCluster["archive"];
   readonly to: Cluster;
   readonly port: number;
 }
 
-/** It listens at 127.0.0.1. Whoever starts it ends it. */
+/** The link listens on 127.0.0.1. The caller must stop it. */
 export function startLink({ from, primary, to, port, archive }: LinkBetween): Job {
   return startLinkOf(to, port, {
     ...(primary && {
@@ -39,7 +39,7 @@ export function startLinkOf(to: Cluster, port: number, source: FromCluster | Fro
   return startJob(join(to.directory, `link-${port}`), "link", config);
 }
 
-/** All clusters of tests have the same. */
+/** The default login is the same in all test clusters. */
 function accountOf({ directory }: Cluster, port: number, { username, password } = MEMBERS): string {
   const account = join(directory, `link-${port}`, username);
   mkdirSync(account, { recursive: true });

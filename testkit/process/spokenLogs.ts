@@ -1,4 +1,7 @@
-/** `spec.logs` on a cluster of processes, as the controller brings it: options online, then who prints what. */
+/**
+ * Applies `spec.logs` to a loopback cluster as the controller does: as dynamic options and a list of logs to
+ * print.
+ */
 import { logOptions, printedLogs } from "../../api/plan/logs";
 import { onlineOptions, rendered } from "../../api/plan/effectiveOptions";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -7,7 +10,7 @@ import type { Cluster } from "./cluster";
 
 export type Logs = MySQLClusterSpec["logs"];
 
-/** Resolves when every mysqld writes them. */
+/** Resolves when the settings are in effect on every mysqld. */
 export async function printLogs(cluster: Cluster, logs: Logs): Promise<void> {
   const wanted = logOptions(logs);
   const asked = Object.entries(wanted).map(([name, value]) => [name, rendered(name, value, 0)]);

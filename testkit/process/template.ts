@@ -1,6 +1,6 @@
 /**
- * A fresh data directory from the cache: 0.1 s instead of 3 s and more of initialising (mysql.md, Test
- * servers).
+ * Copies a fresh data directory from the cache in 0.1 s, where initialising one takes at least 3 s (mysql.md,
+ * Test servers).
  */
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -15,10 +15,10 @@ import type { Secrets } from "../../agent/mysqld/options";
 import { SMALL } from "./options";
 import { CACHE, TESTED_SERIES, type MysqlPackage } from "./mysqlPackage";
 
-/** Instances start side by side and want the same. */
+/** Instances that start concurrently share one build of the template. */
 const inTheMaking = new Map<string, Promise<void>>();
 
-/** Makes `datadir` as the agent's first start with these secrets would. */
+/** Creates `datadir` as the agent would on its first start with these secrets. */
 export async function fromTemplate(datadir: string, secrets: Secrets, install: MysqlPackage): Promise<void> {
   const key = createHash("sha256")
     .update(JSON.stringify([initialScript(secrets), SMALL]))

@@ -1,4 +1,4 @@
-/** The logs of all members of an incident in one, by time. Pure. */
+/** Merges the logs of all members in chronological order. */
 
 interface Line {
   readonly time: string;
@@ -7,7 +7,7 @@ interface Line {
 
 const NOISE = new Set(["level", "time", "instance", "msg"]);
 
-/** `logs`: name → what its supervisor, agent and mysqld wrote. */
+/** `logs` maps each member's name to the output of its supervisor, agent and mysqld. */
 export function timeline(logs: Readonly<Record<string, string>>): string {
   const lines = Object.entries(logs).flatMap(([name, text]) =>
     text.split("\n").flatMap((line) => lineOf(name, line) ?? []),
@@ -30,14 +30,14 @@ function lineOf(name: string, line: string): Line | undefined {
 }
 
 /**
- * The fields that an agent logged in this line of its container; undefined when it is another's line, or
- * incomplete.
+ * Returns the JSON fields of a container log line, or undefined if the line is incomplete or not from the
+ * agent.
  */
 export function fieldsOf(line: string): Record<string, unknown> | undefined {
   const json = /^agent \| (\{.*\})$/.exec(line)?.[1];
   try {
     return json === undefined ? undefined : (JSON.parse(json) as Record<string, unknown>);
   } catch {
-    return undefined; // Cut off when the agent was killed.
+    return undefined; // The line was truncated when the agent was killed.
   }
 }

@@ -1,13 +1,13 @@
 /**
- * ProxySQL's admin interface as far as our program uses it: it speaks MySQL's protocol, and its tables are
- * SQLite's, as ProxySQL's own are. What a client would meet are the tables as they were loaded last.
+ * A fake of the parts of ProxySQL's admin interface that the sidecar uses. Like ProxySQL, it speaks the MySQL
+ * protocol, stores its tables in SQLite, and applies changes only when they are loaded to runtime.
  */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ADMIN, ORDERS } from "../../api/wire/proxy";
 import { serveMysql, type MysqlServer, type Reply } from "../../proxy/mysqlServer";
 
-/** Of ProxySQL 3.0, as far as anybody fills them. */
+/** The tables and columns of ProxySQL 3.0 that Porpoise uses. */
 const TABLES = `
   CREATE TABLE mysql_servers (
     hostgroup_id INT NOT NULL DEFAULT 0, hostname VARCHAR NOT NULL, port INT NOT NULL DEFAULT 3306,
@@ -25,7 +25,7 @@ const TABLES = `
 
 type Row = Readonly<Record<string, unknown>>;
 
-/** Of Node.js's own SQLite, which the declarations of its oldest release do not have. */
+/** The node:sqlite API, which is missing from the type declarations of the oldest supported Node.js. */
 interface Tables {
   exec(sql: string): void;
   prepare(sql: string): { all(): readonly Row[] };
@@ -39,9 +39,9 @@ const LOAD = /^LOAD MYSQL (SERVERS|USERS) TO RUNTIME$/;
 export class FakeProxysql {
   private readonly tables = new DatabaseSync(":memory:");
   private readonly server: MysqlServer;
-  /** What clients would meet. */
+  /** The tables as they were last loaded to runtime. */
   readonly runtime: { SERVERS: readonly Row[]; USERS: readonly Row[] } = { SERVERS: [], USERS: [] };
-  /** Everything else that it was told. */
+  /** The SAVE and PROXYSQL commands received. */
   readonly orders: string[] = [];
 
   constructor(run: string) {
@@ -58,7 +58,7 @@ export class FakeProxysql {
     return this.tables.prepare(statement).all();
   }
 
-  /** Ends as a process does. */
+  /** Simulates the process exiting. */
   end = (): Promise<void> => this.server.close();
 
   private reply(statement: string): Reply {
@@ -71,7 +71,7 @@ export class FakeProxysql {
       this.orders.push(statement);
       return undefined;
     }
-    // As ProxySQL: of two statements it carries out the first, and says that all is well.
+    // Like ProxySQL, this runs only the first of several statements and still reports success.
     const rows = this.sql(statement);
     if (!/^SELECT/i.test(statement)) return undefined;
     const names = Object.keys(rows[0] ?? { none: "" });

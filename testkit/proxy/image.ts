@@ -1,4 +1,4 @@
-/** The proxies' images for the sandbox. */
+/** Loads stand-ins for the proxy images into the sandbox. */
 import { readImages } from "../../api/mysql/images";
 import { loadStandIn } from "../standIn";
 import { HAPROXY, ROUTER } from "./packages";
@@ -15,7 +15,7 @@ export const loadRouter = (): Promise<void> =>
     programs: "everything",
   });
 
-/** Beside what Router's image has. */
+/** Adds the ProxySQL binary at `path` to the contents of the MySQL Router image. */
 export const loadProxysql = (path: string): Promise<void> =>
   loadStandIn({
     ...{ name: readImages({}).proxysql, packages: ROUTER, user: { name: "proxysql", id: 999 } },

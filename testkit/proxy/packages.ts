@@ -1,4 +1,4 @@
-/** The proxies that Debian has, for tests. */
+/** Debian's proxy packages, for tests. */
 import { Unpacked } from "../debian";
 
 export const HAPROXY = new Unpacked("haproxy", ["haproxy"]);

@@ -1,4 +1,4 @@
-/** A proxy's pod on loopback: HAProxy, MySQL Router where it is asked for, and our program beside them. */
+/** Runs the processes of a proxy pod on loopback: HAProxy, the sidecar and, if requested, MySQL Router. */
 import { execFile, type ChildProcess } from "node:child_process";
 import { mkdir, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
@@ -20,21 +20,21 @@ export const GUIDE_PROGRAM = join(__dirname, "../../dist/agent/guide.js");
 const HAPROXY_PROGRAM = HAPROXY.program("usr/sbin/haproxy");
 
 export interface ProxyPod {
-  /** Of the pod. */
+  /** The pod's address. */
   readonly host: string;
   readonly folder: string;
   haproxy: ChildProcess;
   guide: ChildProcess;
-  /** Of type router. */
+  /** Set only if the proxy type is `router`. */
   router?: ChildProcess;
-  /** Whether Kubernetes would send clients there. */
+  /** Returns whether the pod would pass its readiness probes. */
   isReady(): Promise<boolean>;
   startHaproxy(): void;
   startGuide(): void;
   startRouter(): void;
 }
 
-/** Starts both; waits for nothing. `hosts`: where the agents are found. */
+/** Starts the processes without waiting for them. `options.hosts` lists the agents' addresses. */
 export async function startProxy(
   started: Started,
   cluster: Pick<Cluster, "hosts" | "intent"> & Partial<Pick<Cluster, "directory">>,
@@ -78,7 +78,7 @@ export async function startProxy(
   return pod;
 }
 
-/** As the kubelet looks. */
+/** Equivalent to the kubelet's TCP probe. */
 export const listens = (host: string, port: number): Promise<boolean> =>
   new Promise((resolve) => {
     const socket = connect(port, host, () => {
@@ -93,16 +93,16 @@ export interface ProxyPlace {
   readonly proxy?: Proxy;
   readonly tlsRules?: TlsRules;
   readonly hosts?: readonly string[];
-  /** Of the members; default: those of a cluster on loopback. */
+  /** The members' ports. Defaults to those of a loopback cluster. */
   readonly ports?: Pick<typeof PORTS, "health" | "mysql">;
-  /** Our program's bundle; default: the checkout's. */
+  /** The sidecar's bundle. Defaults to that of this checkout. */
   readonly program?: string;
 }
 
 export const ready = (pod: ProxyPod): Promise<unknown> =>
   waitUntil("the proxy takes connections", () => pod.isReady());
 
-/** What HAProxy says of a configuration; "" = it takes it. */
+/** Returns HAProxy's errors for the generated configuration, or an empty string if it is valid. */
 export async function judged(folder: string, proxy: Proxy): Promise<string> {
   const file = join(folder, "judged.cfg");
   await writeFile(file, haproxyConfig(proxy, { listen: ["127.0.0.1"], run: folder }));

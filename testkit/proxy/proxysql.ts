@@ -1,4 +1,4 @@
-/** A pod with ProxySQL on loopback, where somebody has its program: `PROXYSQL=path`. */
+/** Runs the processes of a ProxySQL pod on loopback. `PROXYSQL=<path>` must name the ProxySQL binary. */
 import type { ChildProcess } from "node:child_process";
 import { mkdir, rename, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ export interface ProxysqlPod {
   guide: ChildProcess;
   startProxysql(): void;
   startGuide(): void;
-  /** As the controller and the kubelet do. */
+  /** Updates the mounted accounts file, as the controller and the kubelet would. */
   tell(accounts: readonly ProxyAccount[]): Promise<void>;
   isReady(): Promise<boolean>;
 }
@@ -49,7 +49,7 @@ export async function startProxysqlPod(
     requiresTls: tlsRules.required,
   };
   const text = proxysqlConfig(proxy, { ...places, listen: host, version: "9.7.4" });
-  // Its metrics would be at all addresses of this machine.
+  // The metrics endpoint is disabled because it would listen on all of the host's addresses.
   await writeFile(own("proxysql.cnf"), text.replace("restapi_enabled=true", "restapi_enabled=false"));
   await writeFile(own("guide.json"), JSON.stringify(config));
   const command = ["sh", "-c", proxysqlStart(own("proxysql.cnf"), places, tlsRules)];

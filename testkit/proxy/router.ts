@@ -1,4 +1,4 @@
-/** MySQL Router's container as a process, as Debian packages it. */
+/** Runs Debian's MySQL Router as a process, in place of its container. */
 import type { ChildProcess } from "node:child_process";
 import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import type { TlsRules } from "../../capabilities/proxy/tlsRules";
 import type { Started } from "../monitoring/processes";
 import { ROUTER } from "./packages";
 
-/** What our program is told of the doors at this address. */
+/** Builds the sidecar's MySQL Router configuration for a pod at `host`. */
 export const routerDoors = (host: string): RouterConfig => ({
   asked: `${host}:${PROXY_PORTS.asked}`,
   write: `${host}:${PROXY_PORTS.write}`,
@@ -19,9 +19,9 @@ export const routerDoors = (host: string): RouterConfig => ({
 
 export interface RouterPlace {
   readonly host: string;
-  /** Of the proxy's pod. */
+  /** The proxy pod's directory. */
   readonly folder: string;
-  /** With the certificate of MySQL's port. */
+  /** The directory that contains the MySQL server certificate. */
   readonly tls: string;
   readonly proxy: Proxy;
   readonly tlsRules: TlsRules;
@@ -29,7 +29,7 @@ export interface RouterPlace {
 
 const quoted = (words: readonly string[]): string => words.map((word) => `'${word}'`).join(" ");
 
-/** The programs by the names that the official image has for them. */
+/** Writes wrapper scripts with the program names of the official image, and returns their directory. */
 async function programsIn(folder: string): Promise<string> {
   const bin = join(folder, "bin");
   await mkdir(bin, { recursive: true });
@@ -45,7 +45,7 @@ async function programsIn(folder: string): Promise<string> {
   return bin;
 }
 
-/** @returns how to start it, again and again */
+/** Writes the configuration and returns a function that starts or restarts MySQL Router. */
 export async function routerIn(
   started: Started,
   { host, folder, tls, proxy, tlsRules }: RouterPlace,

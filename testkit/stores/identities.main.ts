@@ -1,7 +1,7 @@
 /**
- * Plays what the clouds have beside a pod with an identity: services of tokens, and stores that take these
- * alone. Run in a network that has loopback and nothing else. Argument: a JSON file with `Played`. Prints one
- * answer of `backup.js list` for each case.
+ * Simulates cloud workload identity: token services, and object stores that accept only their tokens. Run it
+ * in a network namespace that has only loopback. The argument is a JSON file that contains a
+ * `CloudIdentityScenario`. It prints the result of `backup.js list` for each case.
  */
 import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -35,7 +35,7 @@ interface Asked {
   readonly body: string;
 }
 
-/** What each service answers to whom it knows; undefined = it does not know him. */
+/** Each handler returns its response body, or undefined to deny the request. */
 const SERVICES: readonly (readonly [path: RegExp, answer: (asked: Asked) => string | undefined])[] = [
   [
     /^\/$/,

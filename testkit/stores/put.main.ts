@@ -1,7 +1,7 @@
 /**
- * Puts a stream into a store, as a backup's pod does: `node put.js CONFIG KEY BYTES`, with a StoreConfig as
- * JSON. Says `sending` when several parts are on their way, and at the end the most memory that the process
- * had, in MB.
+ * Uploads a stream to a store, as a backup pod does: `node put.js CONFIG KEY BYTES`, where CONFIG is the
+ * store's configuration as JSON. Prints `sending` once several parts are in flight, and finally the peak
+ * memory in MB.
  */
 import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";

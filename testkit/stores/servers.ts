@@ -1,6 +1,5 @@
 /**
- * Real servers of the object stores that backups go to, on loopback: built or fetched once a machine, then
- * cached.
+ * Runs S3, GCS and Azure compatible servers on loopback. Each is built or downloaded once and then cached.
  */
 import { generateKeyPairSync } from "node:crypto";
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -17,25 +16,25 @@ import { freePorts, startChild, upWhen, type Child } from "../apiserver/children
 
 export interface StoreServer {
   readonly port: number;
-  /** A store in it, reached by `port`, which may be another server's that passes everything on. */
+  /** Returns the configuration of a store on this server. Pass `port` to connect through a proxy. */
   config(port?: number): Exclude<StoreConfig, { kind: "directory" }>;
   readonly child: Child;
 }
 
-/** The bucket, and container, that is there. */
+/** The bucket or container that every server starts with. */
 export const BUCKET = "backups";
 const UP_MS = 60_000;
 const ACCOUNT = "porpoise";
 
-/** Long and unlike anything else, so that a test can look for them. */
+/** The values are long and distinctive, so that tests can search output for leaks. */
 export const SECRETS = {
   id: "AKIAPORPOISETESTS0001",
   key: "c2VjcmV0LXRoYXQtbXVzdC1uZXZlci1iZS1zaG93bi0wMDAx",
 } as const;
 
 /**
- * The SDKs look for a cloud's identity at well-known addresses. Tests send nothing there: the searches are
- * off, and would end at a closed port of loopback.
+ * Cloud SDKs look for credentials at well-known metadata addresses, which tests must never contact. These
+ * variables disable the lookups and also redirect them to a closed loopback port.
  */
 export const NO_CLOUD = {
   AWS_EC2_METADATA_DISABLED: "true",
@@ -44,7 +43,7 @@ export const NO_CLOUD = {
   GCE_METADATA_HOST: "127.0.0.1:1",
 } as const;
 
-/** versitygw over a folder; with `tls`, paths of its certificate and key, by HTTPS. */
+/** Serves a directory with versitygw. `tls` gives the certificate and key paths for HTTPS. */
 export async function s3Server(
   directory: string,
   tls?: { readonly certificate: string; readonly key: string },
@@ -123,7 +122,7 @@ export async function azureServer(directory: string): Promise<StoreServer> {
   const child = startChild({
     name: "azurite",
     directory,
-    // The SDK may speak of a version of the interface that this server does not know yet.
+    // The SDK may request a newer API version than Azurite knows.
     command: [NODE, program, ...where, "--silent", "--skipApiVersionCheck", "--disableTelemetry"],
     env: { AZURITE_ACCOUNTS: `${ACCOUNT}:${SECRETS.key}` },
   });
@@ -139,7 +138,7 @@ export async function azureServer(directory: string): Promise<StoreServer> {
   return server;
 }
 
-/** Writes a Secret as it is mounted; values end in a line break, as those of many users do. */
+/** Writes the files of a mounted Secret. Each value ends in a newline, as is common in users' Secrets. */
 export function secretIn(
   directory: string,
   values: Readonly<Record<string, string>>,
@@ -169,7 +168,7 @@ const accepts = (port: number): Promise<boolean> =>
 
 const AZURITE = "azurite@3.37.0";
 
-/** Azure's emulator out of npm, in the cache: it brings 200 packages, which are none of this project's. */
+/** Installs Azure's emulator into the cache, to keep its 200 packages out of this project's dependencies. */
 async function azurite(): Promise<string> {
   const home = join(cacheDir(), AZURITE);
   await exclusively(join(cacheDir(), "azurite.lock"), async () => {

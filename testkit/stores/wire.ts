@@ -1,13 +1,13 @@
-/** A connection to a server on loopback that breaks where a test wants it to. */
+/** A loopback TCP proxy that resets connections at a point that the test chooses. */
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
 export interface Break {
-  /** Of the request, or of the answer. */
+  /** Whether to interrupt the request or the response. */
   readonly of: "request" | "answer";
-  /** So many bytes of it still pass, counted from where `request` matched. */
+  /** The number of bytes to let through, counted from the point where `request` matched. */
   readonly after: number;
-  /** Only connections with a request like this; default: any. */
+  /** Affects only connections with a matching request. Defaults to all connections. */
   readonly request?: RegExp;
   readonly times: number;
 }
@@ -16,7 +16,7 @@ export class Wire {
   private readonly ends = new Set<Socket>();
   private readonly server: Server;
   private plan: Break | undefined;
-  /** How often it broke. */
+  /** The number of connections reset under the current plan. */
   broken = 0;
 
   private constructor(private readonly to: number) {
