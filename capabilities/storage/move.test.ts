@@ -92,7 +92,7 @@ test("deletes no claim while an instance is unhealthy, and reports the wait", as
   }
   expect(w.givenUp).toEqual([]);
   expect(w.cluster().status?.pending?.join("\n")).toContain(
-    "volume of shop-2 moves to fast: waits for all instances to be healthy",
+    "Moving the volume of shop-2 to fast: waiting for all instances to be healthy",
   );
 });
 

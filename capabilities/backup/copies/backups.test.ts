@@ -295,7 +295,7 @@ describe("backups of a cluster that is not being reconciled", () => {
     w.ask("second");
     w.change({ backup: STORES, paused: true });
     await w.run();
-    expect(w.state("second")).toBe("Pending: Waiting for shop to be unpaused.");
+    expect(w.state("second")).toBe("Pending: Waiting for cluster shop to be unpaused.");
     w.end(nameOf(1), GOOD_RESULT);
     await w.run();
     expect(w.backup("nightly")?.status?.phase).toBe("Succeeded");

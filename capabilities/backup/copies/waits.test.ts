@@ -88,7 +88,7 @@ describe("a blocked MySQLBackup", () => {
       {},
       /^the backup store's Secret platform\/keys, which does not exist\.$/,
     ],
-    ["a cluster that is paused", spec({ paused: true }), {}, /^shop to be unpaused\.$/],
+    ["a cluster that is paused", spec({ paused: true }), {}, /^cluster shop to be unpaused\.$/],
     ["a cluster that is stopped", spec({ stopped: true }), {}, /^cluster shop to be started\.$/],
     ["a member that does not exist", nobody, { from: 7 }, /^shop-7, which does not exist\.$/],
     [

@@ -148,7 +148,9 @@ describe("swapping in restored data", () => {
     w.agents.restoreAnswer = { done: false };
     await w.run();
     expect(w.orders.at(-1)).toBe("swap prepared of shop-1");
-    expect(w.condition("Available").message).toBe("Closed while MySQLRestore back exchanges the data.");
+    expect(w.condition("Available").message).toBe(
+      "The cluster is unavailable while MySQLRestore back swaps the data.",
+    );
     expect(w.events("Refused").join()).toMatch(
       /^shop-1 runs an agent from an earlier release, so accounts and/,
     );
@@ -197,7 +199,7 @@ describe("swapping in restored data", () => {
     await runs(2);
     w.operate("restart", { type: "restart" });
     await w.run();
-    expect(w.toldOperation("restart")).toBe("Waiting for MySQLRestore back to exchange the data.");
+    expect(w.toldOperation("restart")).toBe("Waiting for MySQLRestore back to swap in the restored data.");
   });
 
   test("reopens the cluster and retries later when a member does not close in time", async () => {
@@ -288,7 +290,7 @@ describe("concluding an in-place restore", () => {
     await served();
     w.operate("rebuild", { type: "rebuild", rebuild: { instances: ["shop-1"] } });
     await w.run();
-    const why = "MySQLRestore back to be concluded: shop-1 keeps the data from before";
+    const why = "MySQLRestore back to be concluded (shop-1 holds the data from before the restore)";
     expect(w.toldOperation("rebuild")).toBe(`Waiting for ${why}.`);
   });
 
