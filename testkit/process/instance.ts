@@ -160,11 +160,11 @@ export class Instance {
   }
 
   async mysqldPid(): Promise<number> {
-    return pidOf((await this.status()).pid?.mysqld, `mysqld of ${this.name}`);
+    return pidOf((await this.status()).pid?.mysqld, `mysqld on ${this.name}`);
   }
 
   async agentPid(): Promise<number> {
-    return pidOf((await this.status()).pid?.agent, `agent of ${this.name}`);
+    return pidOf((await this.status()).pid?.agent, `the agent on ${this.name}`);
   }
 
   /** Runs a statement over the socket as the agent's account, which works in every server state. */
@@ -264,6 +264,6 @@ function killIfAny(pid: number): void {
 }
 
 function pidOf(pid: number | undefined, what: string): number {
-  if (pid === undefined) throw new Error(`${what} does not run`);
+  if (pid === undefined) throw new Error(`${what} is not running`);
   return pid;
 }

@@ -24,9 +24,7 @@ export async function buildReleasedPrograms(commit: string): Promise<string> {
   await mkdir(parent, { recursive: true });
   const source = await mkdtemp(join(parent, "source-"));
   try {
-    await run("git", ["archive", `--output=${join(source, "source.tar")}`, commit], { cwd: ROOT });
-    await run("tar", ["xf", "source.tar"], { cwd: source });
-    await symlink(join(ROOT, "node_modules"), join(source, "node_modules"));
+    extractCommit(commit, source);
     await run(process.execPath, ["--import", "tsx", "images/bundle.ts"], { cwd: source });
     // Another test file may have built the same commit in the meantime.
     if (!existsSync(programs)) await rename(join(source, "dist/agent"), programs);
@@ -40,13 +38,13 @@ export async function buildReleasedPrograms(commit: string): Promise<string> {
 export async function replaceAgent(instance: Instance): Promise<void> {
   const code = await readFile(join(ROOT, "dist/agent/agent.js"));
   const sha256 = shaOf(code);
-  await waitUntil(`${instance.name} accepts the new agent`, async () => {
+  await waitUntil(`${instance.name} to accept the new agent`, async () => {
     const { status, body } = await instance.renew(code.toString(), sha256);
     if (status !== 200) throw new Error(`HTTP ${status}: ${body}`);
     return true;
   });
   await waitUntil(
-    `${instance.name} runs the new agent`,
+    `${instance.name} to run the new agent`,
     async () => (await instance.status()).bundle?.sha256 === sha256,
   );
 }

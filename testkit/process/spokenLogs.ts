@@ -29,5 +29,5 @@ export async function printLogs(cluster: Cluster, logs: Logs): Promise<void> {
         Number(found?.["s"]) === Number("slow_query_log" in wanted),
     );
   };
-  await waitUntil("the logs", isOn);
+  await waitUntil("the log settings to take effect", isOn);
 }

@@ -100,11 +100,11 @@ export interface ProxyPlace {
 }
 
 export const ready = (pod: ProxyPod): Promise<unknown> =>
-  waitUntil("the proxy takes connections", () => pod.isReady());
+  waitUntil("the proxy to accept connections", () => pod.isReady());
 
 /** Returns HAProxy's errors for the generated configuration, or an empty string if it is valid. */
 export async function judged(folder: string, proxy: Proxy): Promise<string> {
-  const file = join(folder, "judged.cfg");
+  const file = join(folder, "validate.cfg");
   await writeFile(file, haproxyConfig(proxy, { listen: ["127.0.0.1"], run: folder }));
   const [program, ...words] = [...HAPROXY_PROGRAM, "-c", "-f", file];
   return promisify(execFile)(program ?? "", words).then(

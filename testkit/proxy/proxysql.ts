@@ -73,4 +73,4 @@ export async function startProxysqlPod(
 }
 
 export const proxysqlReady = (pod: ProxysqlPod): Promise<unknown> =>
-  waitUntil("ProxySQL takes connections", () => pod.isReady());
+  waitUntil("ProxySQL to accept connections", () => pod.isReady());
