@@ -42,7 +42,7 @@ export function dryRuns(kubeconfig: string, everyMs = 50): DryRuns {
     for (let i = 0; !over; i++) {
       const isGood = i % 2 === 0;
       const { status, body } = await post(url, agent, isGood ? {} : { config: { log_bin: false } });
-      const isRight = isGood ? status === 201 : status === 422 && body.includes("log_bin");
+      const isRight = isGood ? status === 201 : status === 422 && body.includes("is managed by Porpoise");
       if (isRight) answered += 1;
       else refused.push(`${new Date().toISOString()} ${status} ${body.slice(0, 400)}`);
       await sleep(everyMs);

@@ -32,7 +32,7 @@ describe("evaluateDataConsistency", () => {
     });
     expect(isGood(verdict)).toBe(true);
     expect(verdictText(verdict)).toBe(
-      "found 2 acknowledged rows on 2 instances; the GTID sets and the checksums of 1 table match",
+      "2 acknowledged rows are on all 2 instances; the GTID sets and the checksums of 1 table match",
     );
   });
 

@@ -2,6 +2,7 @@
  * Checks that every acknowledged row is on every instance and that all instances are identical (I1, I10).
  * Each instance is read directly, over TLS at its pod's address.
  */
+import { formatCount } from "../../lib/formatCount";
 import { containsGtid, parseGtidSet } from "../../api/mysql/gtid";
 import { names } from "../../api/kinds/names";
 import { appAccess } from "./access";
@@ -74,7 +75,7 @@ export function verdictText(verdict: Verdict): string {
   const { lost, divergent, acknowledged, instances, tables } = verdict;
   if (acknowledged === 0) return "no write was acknowledged, so there is nothing to check";
   if (isGood(verdict)) {
-    return `found ${formatCount(acknowledged, "acknowledged row")} on ${formatCount(instances, "instance")}; the GTID sets and the checksums of ${formatCount(tables, "table")} match`;
+    return `${acknowledged} acknowledged rows are on all ${instances} instances; the GTID sets and the checksums of ${formatCount(tables, "table")} match`;
   }
   const examples = [...lost.slice(0, 3), ...divergent.slice(0, 3)].join("; ");
   return `${formatCount(lost.length, "acknowledged row")} missing, ${formatCount(divergent.length, "instance")} diverged: ${examples}`;

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CHECKOUT } from "../../scripts/lib/directories";
+import { listPodProgramSourceFiles, moduleSources } from "../../scripts/lib/sourceFiles";
 import { paths } from "../../sandbox/config";
 import { admin, kubectl } from "../../sandbox/kube";
 import { run } from "../../sandbox/run";
@@ -10,26 +11,12 @@ import { isUp, up } from "../../sandbox/up";
 import { filesBelow } from "../../images/files";
 import { buildModule } from "../../images/porpoise";
 
-/** The inputs of the image and the manifests. */
-const SOURCES = [
-  "agent",
-  "agentClient",
-  "api",
-  "backup",
-  "capabilities",
-  "crds",
-  "images",
-  "keyring",
-  "kinds.ts",
-  "kube",
-  "metrics",
-  "package-lock.json",
-  "package.json",
-  "pepr.ts",
-  "proxy",
-  "runtime-patches.ts",
-  "scripts",
-  "webhooks",
+/** Lists the inputs of the image and the manifests. */
+const listInputFiles = (): readonly string[] => [
+  ...moduleSources(),
+  ...listPodProgramSourceFiles(),
+  ...filesBelow(join(CHECKOUT, "scripts")),
+  join(CHECKOUT, "package-lock.json"),
 ];
 
 /** The marker holds the hash of the installed sources. It is deleted together with the sandbox's state. */
@@ -70,7 +57,7 @@ export async function available(): Promise<boolean> {
 /** The hash identifies the image, because the same sources always produce the same image. */
 export function fingerprint(): string {
   const hash = createHash("sha256");
-  for (const file of SOURCES.flatMap((source) => filesBelow(join(CHECKOUT, source)))) {
+  for (const file of listInputFiles()) {
     if (!file.endsWith(".test.ts")) hash.update(file).update(readFileSync(file));
   }
   return hash.digest("hex");

@@ -1,14 +1,15 @@
 /** Runs the agents of an earlier release, and replaces them in place as `spec.update.agent: now` does. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, readFile, rename, rm, symlink } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { shaOf } from "../../agent/http/renewal";
+import { CHECKOUT } from "../../scripts/lib/directories";
+import { extractCommit } from "../../test/released/checkout";
 import { waitUntil } from "../waits";
 import type { Cluster, Instance } from "./cluster";
 
-const ROOT = join(__dirname, "..", "..");
 const run = promisify(execFile);
 
 export const RELEASE_0_3_0 = "182b52a9";
@@ -18,13 +19,14 @@ export const RELEASE_0_3_0 = "182b52a9";
  * option of `Cluster.start`.
  */
 export async function buildReleasedPrograms(commit: string): Promise<string> {
-  const parent = join(ROOT, "out/released-programs");
+  const parent = join(CHECKOUT, "out/released-programs");
   const programs = join(parent, commit);
   if (existsSync(programs)) return programs;
   await mkdir(parent, { recursive: true });
   const source = await mkdtemp(join(parent, "source-"));
   try {
     extractCommit(commit, source);
+    // This is the path of the script in 0.3.0.
     await run(process.execPath, ["--import", "tsx", "images/bundle.ts"], { cwd: source });
     // Another test file may have built the same commit in the meantime.
     if (!existsSync(programs)) await rename(join(source, "dist/agent"), programs);
@@ -36,7 +38,7 @@ export async function buildReleasedPrograms(commit: string): Promise<string> {
 
 /** Sends this checkout's agent to a running instance and waits until it responds. It may not be ready yet. */
 export async function replaceAgent(instance: Instance): Promise<void> {
-  const code = await readFile(join(ROOT, "dist/agent/agent.js"));
+  const code = await readFile(join(CHECKOUT, "dist/agent/agent.js"));
   const sha256 = shaOf(code);
   await waitUntil(`${instance.name} to accept the new agent`, async () => {
     const { status, body } = await instance.renew(code.toString(), sha256);
