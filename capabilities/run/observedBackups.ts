@@ -4,24 +4,24 @@ import type { ArchiveState } from "../../api/wire/archiveState";
 
 export interface FoundArchive {
   readonly intervalMs: number;
-  /** Since when it is there, or, while it cannot be made, since when the cluster is; ms since 1970. */
+  /** When the archiver was created or, if it cannot be created, when the cluster was (epoch ms). */
   readonly sinceMs: number;
-  /** What its pod says; absent while there is none, or it has not said anything. */
+  /** The state that the archiver's pod reports. Absent until a pod has reported. */
   readonly state?: ArchiveState;
-  /** Why it does not run, as a sentence; absent = it does. */
+  /** A sentence that explains why the archiver is not running. Absent while it runs. */
   readonly trouble?: string;
-  /** Whom it has made way for, as "Job x": it goes on by itself. */
+  /** The workload for which the archiver is paused, such as "Job x". It resumes automatically. */
   readonly asideFor?: string;
-  /** Kubernetes has made none yet, and does not say why. */
+  /** Kubernetes has not created the pod yet and reports no reason. */
   readonly isWithoutPod?: true;
-  /** The cluster is stopped, and it with it. */
+  /** The archiver is stopped because the cluster is stopped. */
   readonly rests?: true;
 }
 
 export interface Kept {
-  /** Without it some would be gone before they are read. */
+  /** Whether binary logs would be purged before they are archived. */
   readonly isNeeded: boolean;
-  /** Names of the members that keep them. */
+  /** The members that have suspended purging. */
   readonly by: readonly string[];
 }
 
@@ -30,34 +30,32 @@ export interface EndedBackup {
   readonly key: string;
   readonly name: string;
   readonly endedMs: number;
-  /** The cluster's when it began; absent = it never began. */
+  /** The cluster ID when the backup started. Absent if it never started. */
   readonly clusterId?: string;
   /** Name of its store; absent if it named none and never started. */
   readonly store?: string;
-  /** Of one that failed: why. */
+  /** The error message of a failed backup. */
   readonly failure?: string;
 }
 
-/** Of one cluster. */
 export interface Summary {
   readonly good?: EndedBackup;
   /** The newest failure that no good backup to the same store has followed. */
   readonly failed?: EndedBackup;
-  /** The last good one of the data from before, where there is none of the present ones. */
+  /** The last successful backup of a previous cluster ID, if the current data has none. */
   readonly former?: EndedBackup;
-  /** A good backup should be younger than this, ms since 1970; absent = no schedule has had two runs. */
+  /** A successful backup is expected after this time (epoch ms). Absent until a schedule has had two runs. */
   readonly expectedSinceMs?: number;
 }
 
-/** A storage that takes no snapshot of a volume in use. */
+/** A StorageClass that cannot snapshot a volume in use. */
 export type NoSnapshots = NonNullable<
   NonNullable<NonNullable<MySQLCluster["status"]>["backup"]>["noSnapshots"]
 >;
 
 /** What the deletion of the cluster waits for. */
 export interface Awaited {
-  /** As a sentence. */
   readonly message: string;
-  /** It does not go on by itself, or not soon. */
+  /** Whether the wait is unlikely to end soon without intervention. */
   readonly isStuck: boolean;
 }
