@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { dropWatches, gathered, limitedTo, queriesIn, watchedNamespaces } from "./scope";
+import { gathered, limitedTo, queriesIn, watchedNamespaces } from "./scope";
 import { KubeError, type Query } from "./port";
 
 test("watches all namespaces unless PORPOISE_NAMESPACES lists some", () => {
@@ -77,11 +77,4 @@ test("reports when a namespace denies a list and when it allows it again", async
   expect(told).toContain("retail granted list Pod");
   lost.add("retail");
   await expect(limited.list({ ...pods, namespace: "retail" })).rejects.toThrow("forbidden");
-});
-
-test("removes Pepr's watch bindings and keeps its admission bindings", () => {
-  const [watch, review] = [{ isWatch: true }, { isWatch: false }];
-  const bindings = [watch, review];
-  dropWatches(bindings);
-  expect(bindings).toEqual([review]);
 });

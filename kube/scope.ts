@@ -65,19 +65,3 @@ export function gathered<T>(answers: readonly PromiseSettledResult<readonly T[]>
   if (worst !== undefined) throw worst;
   return answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
 }
-
-/** The part of Pepr's Binding that marks it as a watch. */
-interface Binding {
-  readonly isWatch?: boolean;
-}
-
-/**
- * Stops Pepr from opening its own watches, because cache.ts replaces them. A Pepr watch keeps every object in
- * full and relists them all each minute, so one tenant's few thousand large objects would exhaust the memory.
- * It also needs cluster-wide permissions and filters afterwards (pepr.md, Watches), and its client exits the
- * process when a namespace denies access for long.
- */
-export function dropWatches(bindings: Binding[]): void {
-  const kept = bindings.filter(({ isWatch }) => isWatch !== true);
-  bindings.splice(0, bindings.length, ...kept);
-}

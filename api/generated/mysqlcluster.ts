@@ -267,17 +267,17 @@ export interface MySQLClusterSpecPodEnvItem {
 }
 
 export interface MySQLClusterSpecPodInitContainersItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecPodSidecarsItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecPodVolumesItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the volume. */
   readonly name: string;
 }
 
@@ -388,17 +388,17 @@ export interface MySQLClusterSpecWitnessPodEnvItem {
 }
 
 export interface MySQLClusterSpecWitnessPodInitContainersItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecWitnessPodSidecarsItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecWitnessPodVolumesItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the volume. */
   readonly name: string;
 }
 
@@ -551,17 +551,17 @@ export interface MySQLClusterSpecReadReplicasItemPodEnvItem {
 }
 
 export interface MySQLClusterSpecReadReplicasItemPodInitContainersItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecReadReplicasItemPodSidecarsItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecReadReplicasItemPodVolumesItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the volume. */
   readonly name: string;
 }
 
@@ -751,17 +751,17 @@ export interface MySQLClusterSpecOverridesItemPodEnvItem {
 }
 
 export interface MySQLClusterSpecOverridesItemPodInitContainersItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecOverridesItemPodSidecarsItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecOverridesItemPodVolumesItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the volume. */
   readonly name: string;
 }
 
@@ -963,17 +963,17 @@ export interface MySQLClusterSpecProxyPodEnvItem {
 }
 
 export interface MySQLClusterSpecProxyPodInitContainersItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecProxyPodSidecarsItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecProxyPodVolumesItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the volume. */
   readonly name: string;
 }
 
@@ -1064,7 +1064,7 @@ export interface MySQLClusterSpecProxy {
 
 /** The cert-manager issuer that signs the server certificate. The certificate covers only sans if that is set, and otherwise all names of the cluster's Services. Setting this field for the first time causes a rolling restart. */
 export interface MySQLClusterSpecTlsIssuer {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the issuer. */
   readonly name: string;
   /** Kind of the issuer: Issuer, ClusterIssuer, or a kind from another API group. Default: "Issuer". */
   readonly kind?: string;
@@ -1281,7 +1281,7 @@ export interface MySQLClusterSpecReplicaOf {
 
 /** Reference to a shared MySQLBackupStore. */
 export interface MySQLClusterSpecBackupStoresItemRef {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the MySQLBackupStore. */
   readonly name: string;
   /** Namespace of the MySQLBackupStore, if different. Its allowedNamespaces must list this namespace. */
   readonly namespace?: string;
@@ -1428,17 +1428,17 @@ export interface MySQLClusterSpecBackupJobPodEnvItem {
 }
 
 export interface MySQLClusterSpecBackupJobPodInitContainersItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecBackupJobPodSidecarsItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the container. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecBackupJobPodVolumesItem {
-  /** Name of the container, volume or object that this entry describes. */
+  /** Name of the volume. */
   readonly name: string;
 }
 

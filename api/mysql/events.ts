@@ -5,8 +5,6 @@
 import { LINK_USERNAME } from "../kinds/reservedNames";
 import { HEADER_BYTES } from "./binlog";
 
-export { EVENT as TYPE } from "./binlog";
-
 /**
  * Agent tables that are specific to one cluster. The `event` and `site` tables describe the data, so they are
  * not listed.

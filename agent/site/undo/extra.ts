@@ -3,13 +3,12 @@
  * rolled back.
  */
 import { open } from "node:fs/promises";
-import { EVENT, eventHeader, gtidOf, gtidText, HEADER_BYTES } from "../../../api/mysql/binlog";
+import { EVENT, EVENT, eventHeader, gtidOf, gtidText, HEADER_BYTES } from "../../../api/mysql/binlog";
 import {
   isAboutOwnAccounts,
   OF_ONE_CLUSTER,
   tableOf,
   textOf,
-  TYPE,
   type OwnAccounts,
 } from "../../../api/mysql/events";
 import { parseGtidSet, type GtidSet } from "../../../api/mysql/gtid";
@@ -75,7 +74,7 @@ export async function readExtra(pieces: readonly LogRange[], known: Known): Prom
 const IDLE =
   /^(BEGIN$|COMMIT$|SAVEPOINT\s|(ANALYZE|OPTIMIZE|FLUSH)\s|CREATE TABLE IF NOT EXISTS porpoise\.)/i;
 /** Includes STOP (3) and ROTATE (4), which occur between transactions. */
-const SAYS_NOTHING: ReadonlySet<number> = new Set([TYPE.commit, TYPE.rowsQuery, 3, 4]);
+const SAYS_NOTHING: ReadonlySet<number> = new Set([EVENT.commit, EVENT.rowsQuery, 3, 4]);
 const OTHER_KINDS: Readonly<Record<number, string>> = {
   39: "a partial JSON update (binlog_row_value_options)",
   40: "compressed changes (binlog_transaction_compression)",
@@ -98,9 +97,9 @@ export class Sorter {
     if (type === EVENT.gtid || type === EVENT.taggedGtid) {
       this.gtid = gtidOf(type, event.subarray(HEADER_BYTES));
       this.idle.push(this.gtid);
-    } else if (type === TYPE.tableMap) this.onMap(event);
+    } else if (type === EVENT.tableMap) this.onMap(event);
     else if (isRows(type)) this.onRows(event, place);
-    else if (type === TYPE.query) this.onStatement(textOf(event).trim());
+    else if (type === EVENT.query) this.onStatement(textOf(event).trim());
     else if (!SAYS_NOTHING.has(type))
       this.refuse(OTHER_KINDS[type] ?? `an unsupported binary log event of type ${type}`);
   }
@@ -134,10 +133,10 @@ export class Sorter {
   }
 
   private cascades(table: string, type: number): boolean {
-    const rule = type === TYPE.update ? "onUpdate" : "onDelete";
+    const rule = type === EVENT.update ? "onUpdate" : "onDelete";
     const carriesOn = (row: Row): boolean =>
       row["parent"] === table && /^(CASCADE|SET)/.test(String(row[rule]));
-    return type !== TYPE.insert && this.known.cascades.some(carriesOn);
+    return type !== EVENT.insert && this.known.cascades.some(carriesOn);
   }
 
   /** Reports only the statement's first keywords, because the rest may contain values or a password hash. */

@@ -3,8 +3,8 @@
  * the rows are reversed.
  */
 import { crc32 } from "node:zlib";
-import { HEADER_BYTES } from "../../../api/mysql/binlog";
-import { CHECKSUM_BYTES, tableOf, TYPE } from "../../../api/mysql/events";
+import { EVENT, HEADER_BYTES } from "../../../api/mysql/binlog";
+import { CHECKSUM_BYTES, tableOf } from "../../../api/mysql/events";
 import { columnsOf, packed, type Column } from "./columns";
 
 /** The transactions cannot be rolled back, and nothing was changed. The message is a complete clause. */
@@ -29,9 +29,9 @@ export const mayHideCascades = (event: Buffer): boolean =>
   (event.readUInt16LE(FLAGS_AT) & (FLAG.noForeignKeys | FLAG.cascadesLogged)) === 0;
 
 const OPPOSITE: Readonly<Record<number, number>> = {
-  [TYPE.insert]: TYPE.delete,
-  [TYPE.update]: TYPE.update,
-  [TYPE.delete]: TYPE.insert,
+  [EVENT.insert]: EVENT.delete,
+  [EVENT.update]: EVENT.update,
+  [EVENT.delete]: EVENT.insert,
 };
 
 export const isRows = (type: number): boolean => type in OPPOSITE;
@@ -47,7 +47,7 @@ export function turned(event: Buffer, map: Buffer): Buffer {
   const widthAt = EXTRA_AT + event.readUInt16LE(EXTRA_AT);
   const [width, presentAt] = packed(event, widthAt);
   const bitmap = Math.ceil(width / 8);
-  const present = type === TYPE.update ? [presentAt, presentAt + bitmap] : [presentAt];
+  const present = type === EVENT.update ? [presentAt, presentAt + bitmap] : [presentAt];
   const isWhole = present.every((at) => columns.every((_, column) => isSet(event, at, column)));
   if (width !== columns.length || !isWhole)
     throw new NotUndone(`rows of ${tableOf(map)} were logged without all their columns (binlog_row_image)`);

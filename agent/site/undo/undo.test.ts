@@ -3,8 +3,7 @@
  * exactly.
  */
 import { expect, test } from "vitest";
-import { EVENT, HEADER_BYTES } from "../../../api/mysql/binlog";
-import { TYPE } from "../../../api/mysql/events";
+import { EVENT, EVENT, HEADER_BYTES } from "../../../api/mysql/binlog";
 import { countGtid } from "../../../api/mysql/gtid";
 import { Sorter } from "./extra";
 import { turned } from "./turn";
@@ -21,28 +20,28 @@ function event(type: number, ...parts: readonly (Buffer | readonly number[])[]):
 
 const name = (text: string): Buffer => Buffer.concat([Buffer.of(text.length), Buffer.from(`${text}\0`)]);
 const GTID = event(EVENT.gtid, Buffer.alloc(17), [1], Buffer.alloc(7));
-const statement = (text: string): Buffer => event(TYPE.query, Buffer.alloc(14), Buffer.from(text));
+const statement = (text: string): Buffer => event(EVENT.query, Buffer.alloc(14), Buffer.from(text));
 /** Two columns of a byte each. */
 const map = (db: string, table: string): Buffer =>
-  event(TYPE.tableMap, Buffer.alloc(8), name(db), name(table), [2, 1, 1, 0, 3]);
+  event(EVENT.tableMap, Buffer.alloc(8), name(db), name(table), [2, 1, 1, 0, 3]);
 const rows = (type: number, flags: number, rest: readonly number[] = []): Buffer =>
   event(type, Buffer.alloc(6), [flags, 0, 2, 0, 2], rest);
 
 const PARENTS = map("app", "parents");
 
 test.each<[string, Buffer[], string | undefined, number]>([
-  ["ignores rows of the agents' tables", [map("porpoise", "nudge"), rows(TYPE.update, 0)], undefined, 1],
+  ["ignores rows of the agents' tables", [map("porpoise", "nudge"), rows(EVENT.update, 0)], undefined, 1],
   [
     "ignores changes to the agents' accounts",
     [statement("ALTER USER 'porpoise'@'localhost' DISCARD OLD PASSWORD")],
     undefined,
     1,
   ],
-  ["accepts an insert into a parent table", [PARENTS, rows(TYPE.insert, 0)], undefined, 0],
-  ["accepts a logged cascade", [PARENTS, rows(TYPE.delete, 0x10)], undefined, 0],
+  ["accepts an insert into a parent table", [PARENTS, rows(EVENT.insert, 0)], undefined, 0],
+  ["accepts a logged cascade", [PARENTS, rows(EVENT.delete, 0x10)], undefined, 0],
   [
     "rejects an unlogged cascade",
-    [PARENTS, rows(TYPE.delete, 0)],
+    [PARENTS, rows(EVENT.delete, 0)],
     "whose foreign key cascades are not in the binary log",
     0,
   ],
@@ -64,7 +63,7 @@ test.each<[string, Buffer[], string | undefined, number]>([
 });
 
 test("inverting a row event swaps and reverses its images, and rejects partial row images", () => {
-  const update = rows(TYPE.update, 0, [3, 3, ...[0, 1, 2], ...[2, 3], ...[0, 4, 5], ...[0, 6, 7]]);
+  const update = rows(EVENT.update, 0, [3, 3, ...[0, 1, 2], ...[2, 3], ...[0, 4, 5], ...[0, 6, 7]]);
   expect([...turned(update, PARENTS).subarray(-15, -4)]).toEqual([0, 6, 7, 0, 4, 5, 2, 3, 0, 1, 2]);
-  expect(() => turned(rows(TYPE.delete, 0, [1, 0, 9]), PARENTS)).toThrow(/binlog_row_image/);
+  expect(() => turned(rows(EVENT.delete, 0, [1, 0, 9]), PARENTS)).toThrow(/binlog_row_image/);
 });

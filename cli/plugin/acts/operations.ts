@@ -1,4 +1,5 @@
 /** Builds MySQLOperation resources and reports their progress. */
+import { describeOperationStep } from "../../../api/kinds/operationSteps";
 import {
   MYSQLOPERATION_KIND,
   type MySQLOperation,
@@ -64,5 +65,9 @@ export function operationProgress({ status = {} }: MySQLOperation): Progress {
   if (phase === "Succeeded") return good(result ?? "done");
   if (phase === "Failed" || phase === "Cancelled") return bad(result ?? said(status, "Failed") ?? phase);
   const next = steps.find((step) => step.phase === "Running" || step.phase === "Pending");
-  return goesOn(`${phase} ${progress}`.trim(), next?.name, next?.message ?? said(status, "Complete"));
+  return goesOn(
+    `${phase} ${progress}`.trim(),
+    next && describeOperationStep(next.name),
+    next?.message ?? said(status, "Complete"),
+  );
 }
