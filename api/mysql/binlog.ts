@@ -17,6 +17,7 @@ export const GTID_BYTES = 128;
 /** The type codes of binary log events. */
 export const EVENT = {
   query: 2,
+  stop: 3,
   rotate: 4,
   formatDescription: 15,
   commit: 16,
@@ -30,6 +31,7 @@ export const EVENT = {
   gtid: 33,
   anonymous: 34,
   previousGtids: 35,
+  heartbeatV2: 41,
   taggedGtid: 42,
 } as const;
 

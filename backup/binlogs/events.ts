@@ -21,7 +21,13 @@ export class ReplicationRefused extends Error {
 }
 
 /** Events that belong to no transaction: stop, rotate, heartbeat and previous GTIDs. */
-export const ABOUT_FILES: ReadonlySet<number> = new Set([3, EVENT.rotate, 27, 41, EVENT.previousGtids]);
+export const ABOUT_FILES: ReadonlySet<number> = new Set([
+  EVENT.stop,
+  EVENT.rotate,
+  EVENT.heartbeat,
+  EVENT.heartbeatV2,
+  EVENT.previousGtids,
+]);
 const KEPT_WHOLE: ReadonlySet<number> = new Set([
   EVENT.formatDescription,
   EVENT.anonymous,

@@ -74,7 +74,7 @@ export async function readExtra(pieces: readonly LogRange[], known: Known): Prom
 const IDLE =
   /^(BEGIN$|COMMIT$|SAVEPOINT\s|(ANALYZE|OPTIMIZE|FLUSH)\s|CREATE TABLE IF NOT EXISTS porpoise\.)/i;
 /** Includes STOP (3) and ROTATE (4), which occur between transactions. */
-const SAYS_NOTHING: ReadonlySet<number> = new Set([EVENT.commit, EVENT.rowsQuery, 3, 4]);
+const SAYS_NOTHING: ReadonlySet<number> = new Set([EVENT.commit, EVENT.rowsQuery, EVENT.stop, EVENT.rotate]);
 const OTHER_KINDS: Readonly<Record<number, string>> = {
   39: "a partial JSON update (binlog_row_value_options)",
   40: "compressed changes (binlog_transaction_compression)",
