@@ -83,9 +83,6 @@ export async function* transactionsFrom(dump: Dump): AsyncGenerator<Buffer> {
   }
 }
 
-/** The type of an event that holds a statement, BEGIN or COMMIT. */
-const STATEMENT = 2;
-
 /**
  * Returns the GTIDs of the other transactions that precede the last of `ends`.
  * @throws Error if one of them changes rows, because the data then does not match the log
@@ -122,7 +119,7 @@ async function hasOnlyStatements(bytes: ByteReader, end: number): Promise<boolea
   while (bytes.offset < end) {
     const { offset } = bytes;
     const { type, length } = eventHeader((await bytes.take(HEADER_BYTES)) ?? Buffer.alloc(HEADER_BYTES));
-    if (type !== STATEMENT) return false;
+    if (type !== EVENT.query) return false;
     await bytes.skipTo(offset + length);
   }
   return true;
