@@ -25,7 +25,7 @@ import { DISARMED, msLeft, onArm, onBeat, type Watchdog } from "./watchdog";
  * threads would lose the lease and cause a needless failover. CPU shares decide between containers, so mysqld
  * loses nothing to other pods.
  */
-const MYSQLD_NICE = 5;
+const MYSQLD_NICE = { inContainer: 15, onHost: 5 } as const;
 
 /**
  * How often an armed mysqld is checked for an exit. With a memory holder the exit is reported immediately
@@ -264,7 +264,8 @@ const howOf = ({ code, signal, watchdog }: Exit): string =>
 
 function yieldToAgent(pid: number): void {
   try {
-    setPriority(pid, MYSQLD_NICE);
+    // Outside a container, as in the process tests, mysqld would also yield to unrelated processes.
+    setPriority(pid, process.pid === 1 ? MYSQLD_NICE.inContainer : MYSQLD_NICE.onHost);
   } catch {
     // The pod already runs at a higher nice value and is not permitted to lower it.
   }
