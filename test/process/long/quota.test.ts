@@ -71,7 +71,8 @@ test("creates pods under a ResourceQuota when requests and limits are set", asyn
 test("the Stalled condition names a missing limit, and pods are created once it is set", async () => {
   await team("lacking", "ResourceQuota", { hard: HARD });
   await apply("lacking", { limits: { memory: "1Gi" } });
-  const says = "forbidden: failed quota: all: must specify limits.cpu for: mysql. Set it in spec.resources;";
+  const says =
+    "forbidden: failed quota: all: must specify limits.cpu for: mysql. Set the required requests and limits in spec.resources;";
   await waitUntil("the Stalled message", async () => (await stalled("lacking")).includes(says), 30_000);
   expect(await stalled("lacking")).toMatch(
     /^True QuotaExceeded Kubernetes cannot create the pods for shop-0, shop-1, shop-2: pods "shop-0-0" is forbidden/,

@@ -99,7 +99,7 @@ test("expands a claim and can lower a size that the storage driver rejected", as
   await waitUntil("the claim", async () => (await claim()) !== undefined, 30_000);
   await has("1Gi");
   const spec = { storage: { size: "3Gi", storageClass: "growing" } };
-  expect((await look(spec)).volumes?.[0]?.waitsFor).toBe("its storage to enlarge it");
+  expect((await look(spec)).volumes?.[0]?.waitsFor).toBe("the storage driver to expand the volume");
   expect((await claim())?.spec?.resources?.requests?.["storage"]).toBe("3Gi");
   await kube.patchStatus(CLAIM, { allocatedResourceStatuses: { storage: "ControllerResizeInfeasible" } });
   expect((await look(spec)).volumes?.[0]?.isStuck).toBe(true);
