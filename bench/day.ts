@@ -1,8 +1,9 @@
 /**
- * `make bench-day`: what a cluster of three leaves in a day when all of it is watched, and the CPU that this
- * costs. A steady application (WRITES=50 rows a second, a login each second), with metrics, slow log and
- * audit, and with none of them, taking turns in one run (ROUNDS=4 of MS=30000 each); what was printed and
- * stored meanwhile, reckoned up to a day. No sandbox; out/day.json, docs/figures/day.json.
+ * `make bench-day`: estimates the daily log and metric volume of a three-instance cluster, and the CPU
+ * overhead of monitoring it. The application writes WRITES=50 rows and logs in once per second. Periods with
+ * metrics, the slow query log and the audit log alternate with periods without them (ROUNDS=4 of MS=30000
+ * each), and the output is extrapolated to a day. Needs no sandbox. Writes out/day.json and
+ * docs/figures/day.json.
  */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -22,7 +23,7 @@ import { sleep, waitUntil } from "../testkit/waits";
 
 const DAY_S = 86_400;
 const MIB = 1024 ** 2;
-/** Of Prometheus; its own default is a minute, that of its operator half of it. */
+/** Prometheus defaults to 60 s, and the Prometheus Operator to 30 s. */
 const INTERVAL_S = 15;
 
 async function main(): Promise<void> {
@@ -65,7 +66,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** Writes a row so many times a second, and logs in anew each second. */
+/** Inserts rows at a fixed rate and reconnects every second. */
 class Application {
   private isOver = false;
 
@@ -99,9 +100,9 @@ class Application {
 interface Seen {
   readonly isWatched: boolean;
   readonly seconds: number;
-  /** Of all members, and of what watches them. */
+  /** CPU time of all members and of the metrics pod. */
   readonly cpuMs: number;
-  /** Printed by all members, by kind of log. */
+  /** Bytes logged by all members, by log type. */
   readonly printed: ReadonlyMap<string, number>;
 }
 
@@ -168,7 +169,10 @@ function ofLogs(all: readonly Seen[]): Row[] {
   ];
 }
 
-/** By a block as Prometheus writes one every two hours, and keeps. */
+/**
+ * Estimates storage from a snapshot, which has the format of the blocks that Prometheus writes every two
+ * hours.
+ */
 async function ofSeries(prometheus: Prometheus): Promise<Row[]> {
   const [found] = await prometheus.ask(
     'max_over_time(scrape_samples_post_metric_relabeling{job="mysql"}[1h])',

@@ -1,8 +1,8 @@
 /**
- * `make bench-exporter`: what spec.monitoring costs a primary with TABLES=10000 tables and USERS=500 accounts
- * that are logged in: what one look of Prometheus takes, in time and in CPU (LOOKS=20); then the same load
- * with a look every 15 s and with none, taking turns in one run (ROUNDS=4 of MS=15000 each). No sandbox;
- * out/exporter.json, docs/figures/exporter.json.
+ * `make bench-exporter`: measures the overhead of spec.monitoring on a primary with TABLES=10000 tables and
+ * USERS=500 connected accounts. It measures the duration and CPU time of a scrape (LOOKS=20 scrapes), then
+ * compares throughput with a scrape every 15 s and without scrapes in alternating periods (ROUNDS=4 of
+ * MS=15000 each). Needs no sandbox. Writes out/exporter.json and docs/figures/exporter.json.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -21,7 +21,7 @@ import { PATIENT } from "../testkit/process/options";
 import { sleep, waitUntil } from "../testkit/waits";
 
 const CLIENTS = 8;
-/** Each makes tables of its own: most of the time mysqld waits for the disk. */
+/** Tables are created in parallel because mysqld spends most of the time waiting for the disk. */
 const MAKERS = 8;
 const ROWS = 900;
 const GRANTS: typeof MONITOR_GRANTS = [...MONITOR_GRANTS, { scope: "*.*", privileges: ["SHOW VIEW"] }];
@@ -29,7 +29,7 @@ const CONFIG = { max_connections: "700", innodb_buffer_pool_size: "512M", table_
 
 interface Form {
   readonly name: string;
-  /** undefined = nobody looks. */
+  /** Undefined for the baseline without scrapes. */
   readonly pod?: Pod;
 }
 
@@ -60,7 +60,7 @@ async function main(): Promise<void> {
     const perSecond = new Map(forms.map(({ name }) => [name, [] as number[]]));
     for (let round = 0; round < rounds; round += 1)
       for (const { name, pod } of turned(forms, round)) {
-        // In the midst of its time, as Prometheus looks every 15 s.
+        // One scrape during each period corresponds to a scrape interval of 15 s.
         const look = pod && sleep(ms / 3).then(() => pod.metrics());
         const rate = await step(`round ${round + 1}: ${name}`, () => load(clients, ms));
         await look;
@@ -100,7 +100,7 @@ async function prepare(cluster: Cluster, only: Instance): Promise<void> {
 }
 
 async function makeTables(only: Instance, count: number): Promise<void> {
-  // They are made once, and nobody asks for them after a crash: the disk need not confirm each.
+  // The tables need not survive a crash, so flushing is disabled while they are created.
   const durable = "SET GLOBAL sync_binlog = 1, GLOBAL innodb_flush_log_at_trx_commit = 1";
   await only.sql("SET GLOBAL sync_binlog = 0, GLOBAL innodb_flush_log_at_trx_commit = 0");
   const makers = await Promise.all(Array.from({ length: MAKERS }, () => connectApp(only.host, 10_000)));
@@ -116,7 +116,7 @@ async function makeTables(only: Instance, count: number): Promise<void> {
   await only.sql(durable);
 }
 
-/** Each has an account of his own, and stays. */
+/** Creates `count` accounts and returns an open connection for each. */
 async function makePeople(only: Instance, count: number): Promise<readonly Connection[]> {
   const people: Connection[] = [];
   for (let at = 0; at < count; at += 1) {
@@ -128,7 +128,7 @@ async function makePeople(only: Instance, count: number): Promise<readonly Conne
   return people;
 }
 
-/** What one look costs while nobody else does anything. */
+/** Measures the cost of a scrape on an otherwise idle server. */
 async function lookAt(
   only: Instance,
   { name, pod, looks }: { readonly name: string; readonly pod: Pod; readonly looks: number },
@@ -157,7 +157,7 @@ async function lookAt(
   ];
 }
 
-/** Statements a second: each client reads one row after the other. */
+/** Runs point queries on all clients and returns the statements per second. */
 async function load(clients: readonly Connection[], ms: number): Promise<number> {
   const until = performance.now() + ms;
   const each = clients.map(async (client, at) => {

@@ -1,6 +1,7 @@
 /**
- * `make failover N=20`: N times SIGKILL to the primary's mysqld under 8 writers; out/failover-sigkill.json.
- * FAULT=pod-deleted, node-lost or node-drained strikes otherwise; out/failover-<fault>.json.
+ * `make bench-failover-quick N=20`: kills the primary's mysqld N times under 8 writers and writes
+ * out/failover-sigkill.json. FAULT=pod-deleted, node-lost or node-drained selects another fault and writes
+ * out/failover-<fault>.json.
  */
 import { awaitHealthy, type ClusterRef } from "../testkit/cluster/read";
 import { applyExample } from "../testkit/cluster/create";
@@ -16,7 +17,7 @@ import { Writers } from "../testkit/clients/writers";
 
 const FAULT = choice("FAULT", "mysqld-sigkill", FAULTS);
 const CLUSTER: ClusterRef = { namespace: "default", name: "shop" };
-/** Between two faults, beyond health: at most this, by the seed, so that no timer of ours beats in step. */
+/** A seeded random pause after recovery keeps faults from synchronising with Porpoise's timers. */
 const PAUSE_MS = 3000;
 
 async function main(): Promise<void> {

@@ -1,4 +1,7 @@
-/** The forms that a cluster can have, in the sandbox: one cluster changes between them, a group is another. */
+/**
+ * The topology and proxy variants compared in the sandbox. One cluster switches between the raft and async
+ * variants, and a second cluster runs the Group Replication variants.
+ */
 import { names } from "../api/kinds/names";
 import { kubectl } from "../sandbox/kube";
 import { applyCluster } from "../testkit/cluster/create";
@@ -24,7 +27,7 @@ const SPECS = {
 export type Form = keyof typeof SPECS;
 export const FORMS = Object.keys(SPECS) as Form[];
 
-/** A cluster, and clients that come to it by one of its Services. */
+/** A cluster and the clients that connect through one of its Services. */
 export interface Door {
   readonly subject: Porpoise;
   readonly clients: TrialClients;
@@ -48,7 +51,9 @@ export class Forms {
     return new Forms(doorOf(direct), doorOf(group));
   }
 
-  /** Resolves when the form is in force. A proxy stays while others are measured, without clients. */
+  /**
+   * Resolves when the variant is in effect. Proxies stay deployed but idle while other variants are measured.
+   */
   async become(form: Form): Promise<Door> {
     const spec = SPECS[form];
     const door = spec.topology === "group" ? this.group : this.direct;
@@ -70,7 +75,7 @@ export class Forms {
   }
 }
 
-/** Until commits wait, or do not. */
+/** The reason of the FaultTolerant condition shows whether commits wait for replicas. */
 const awaitCommits = (ref: ClusterRef, wanted: string): Promise<void> =>
   waitFor(`FaultTolerant is ${wanted}`, LIMIT, async () => {
     const { conditions } = (await readCluster(ref))?.status ?? {};
@@ -78,7 +83,7 @@ const awaitCommits = (ref: ClusterRef, wanted: string): Promise<void> =>
     return reason === wanted ? { value: undefined } : String(reason);
   });
 
-/** Until those of another kind have ended: they would cut off clients in the midst of a trial. */
+/** Waits until the previous proxy pods have exited, because they would disconnect clients during a trial. */
 async function awaitProxies({ namespace, name }: ClusterRef): Promise<void> {
   const proxies = `deployment/${names.proxy(name)}`;
   await kubectl(["-n", namespace, "rollout", "status", proxies, "--timeout=200s"], { timeoutMs: 210_000 });

@@ -1,7 +1,7 @@
 /**
- * `make bench-logs`: what MySQL's logs cost, as spec.logs prints them: the same statements a second with each
- * of them and with none, taking turns in one run (ROUNDS=20 of MS=2000 each); then how long an agent's look
- * at 10,000 digests takes. No sandbox; out/logs.json, docs/figures/logs.json.
+ * `make bench-logs`: compares throughput with each log of spec.logs and without logs in alternating periods
+ * (ROUNDS=20 of MS=2000 each), then measures how long the agent takes to poll 10,000 statement digests. Needs
+ * no sandbox. Writes out/logs.json and docs/figures/logs.json.
  */
 import type { Connection } from "mysql2/promise";
 import { StatementKeeper } from "../agent/statements/keeper";
@@ -62,7 +62,7 @@ const turned = <T>(all: readonly T[], by: number): T[] => [
   ...all.slice(0, by % all.length),
 ];
 
-/** Statements a second: each client reads one row after the other. */
+/** Runs point queries on all clients and returns the statements per second. */
 async function load(clients: readonly Connection[], ms: number): Promise<number> {
   const until = performance.now() + ms;
   const each = clients.map(async (client, at) => {
@@ -90,7 +90,7 @@ function ratios(perSecond: ReadonlyMap<string, readonly number[]>): Row[] {
   );
 }
 
-/** What the agent asks every five minutes, of a mysqld that has seen as many statements as it remembers. */
+/** Times the poll that the agent runs every five minutes, against a full digest table. */
 async function looks(only: Instance, client: Connection | undefined): Promise<Row[]> {
   for (let at = 0; at < DIGESTS; at += 1)
     await client?.query(`SELECT left_over AS c${at} FROM stock WHERE id = 1`);

@@ -1,6 +1,6 @@
 /**
- * `make many-users`: N MySQLUsers of one cluster, in one file: until all are Ready, what they cost the
- * controller and MySQL meanwhile, and what they cost at rest.
+ * `make bench-many-users`: applies N MySQLUsers for one cluster in a single manifest. Measures the time until
+ * all are Ready, and the load on the controller and MySQL during creation and when idle.
  */
 import type { Connection, RowDataPacket } from "mysql2/promise";
 import { API_VERSION } from "../api/kinds/names";
@@ -22,7 +22,7 @@ const SHOP: ClusterRef = { namespace: "many-users", name: "shop" };
 const OBSERVER = "observer";
 const LIMIT_MS = 600_000;
 
-/** What mysqld and the controller have done so far. */
+/** Cumulative counters of mysqld and the controller, and the controller's current memory. */
 interface Reading {
   readonly at: number;
   readonly statements: number;
@@ -48,7 +48,7 @@ async function untilReady(count: number): Promise<void> {
   });
 }
 
-/** To the primary, as a user who may see what is going on. */
+/** Connects to the primary with an account that has monitoring privileges. */
 async function observe(): Promise<Connection> {
   await applyManifests([user(OBSERVER, { grants: [{ scope: "*.*", preset: "monitor" }] })]);
   await untilReady(1);
@@ -82,7 +82,7 @@ interface Phase {
 }
 
 async function rest(name: string, connection: Connection, minutes: number): Promise<Phase> {
-  await sleep(10_000); // What has been written comes back by the watches.
+  await sleep(10_000); // Lets the controller process the watch events of its own writes.
   const from = await read(connection);
   await sleep(minutes * 60_000);
   return { name, from, to: await read(connection) };

@@ -1,4 +1,4 @@
-/** Watches how a cluster's proxy pods are replaced, for `make upgrade`. */
+/** Watches how a cluster's proxy pods are replaced, for `make test-upgrade`. */
 import { podLabels } from "../capabilities/proxy/deployment";
 import type { Pod } from "../kube/objects";
 import { kubectl } from "../sandbox/kube";

@@ -1,6 +1,6 @@
 /**
- * `make quiet MINUTES=30`: an idle cluster must have no election. Counts changes of the term, and measures
- * CPU and memory; out/quiet.json.
+ * `make bench-quiet MINUTES=30`: checks that an idle cluster holds no elections, and measures its CPU and
+ * memory usage. Writes out/quiet.json.
  */
 import { awaitHealthy, type ClusterRef } from "../testkit/cluster/read";
 import { applyExample } from "../testkit/cluster/create";

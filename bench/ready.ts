@@ -1,4 +1,7 @@
-/** `make ready-time`: from `kubectl apply` to Ready of three instances, N times in a namespace of its own. */
+/**
+ * `make bench-ready-time`: measures the time from `kubectl apply` until a three-instance cluster is Ready.
+ * Runs N times, each in a separate namespace.
+ */
 import { awaitHealthy, readCluster, type ClusterRef } from "../testkit/cluster/read";
 import { applyExample, deleteNamespace, ensureNamespace } from "../testkit/cluster/create";
 import { install } from "../testkit/cluster/install";
@@ -9,9 +12,9 @@ import { dim, done, fail, LOOK, note, seconds, step } from "../testkit/command/t
 import { waitFor, sleep } from "../testkit/waits";
 
 interface Times {
-  /** The condition Ready, as `kubectl wait --for=condition=Ready` sees it. */
+  /** Time until `kubectl wait --for=condition=Ready` would return. */
   readonly readyMs: number;
-  /** Beyond: every pod Ready, both Services led right. */
+  /** Time until every pod is also Ready and both Services have the correct endpoints. */
   readonly wholeMs: number;
 }
 
@@ -46,7 +49,7 @@ async function main(): Promise<void> {
 async function measure(ref: ClusterRef): Promise<Times> {
   await deleteNamespace(ref.namespace);
   await ensureNamespace(ref.namespace);
-  await sleep(2000); // The namespace's own service account and certificates are not what is measured.
+  await sleep(2000); // Excludes the creation of the namespace's service account and certificates.
   try {
     const from = Date.now();
     await applyExample(ref.namespace);

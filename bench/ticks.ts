@@ -1,13 +1,13 @@
-/** How busy the machine's cores are. */
+/** Reads the machine's CPU utilisation. */
 import { readFileSync } from "node:fs";
 
-/** CPU time of all cores together, in the kernel's ticks. */
+/** Total CPU time of all cores, in kernel ticks. */
 export interface Ticks {
   readonly idle: number;
   readonly total: number;
 }
 
-/** From the text of /proc/stat (proc(5)); guest time is within user time. Pure. */
+/** Parses /proc/stat (proc(5)). Guest time is skipped because user time includes it. */
 export function parseTicks(stat: string): Ticks {
   const fields = /^cpu +(.*)$/m.exec(stat)?.[1]?.split(" ").map(Number) ?? [];
   const [, , , idle = 0, iowait = 0] = fields;
@@ -15,7 +15,7 @@ export function parseTicks(stat: string): Ticks {
   return { idle: idle + iowait, total };
 }
 
-/** Share of the time between two readings in which the cores were at work, 0 to 1. Pure. */
+/** Returns the CPU utilisation between two readings, from 0 to 1. */
 export function busyShare(before: Ticks, after: Ticks): number {
   const total = after.total - before.total;
   return total <= 0 ? 0 : 1 - (after.idle - before.idle) / total;

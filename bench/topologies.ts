@@ -1,8 +1,12 @@
 /**
- * Each topology and proxy (forms.ts), taking turns in one run. With the argument `failover`, the second half
- * of `make bench-failover`: the write gap at FORM_ROWS (FORM_N=5 of each), and rows that were acknowledged
- * and lost. With `cost`, that of `make bench-cost`: commits a second of 8 writers (ROUNDS=5 of MS=4000). With
- * neither, both. out/topologies-failover.json and -cost.json, and the same in docs/figures.
+ * Compares the topology and proxy variants (topologyVariants.ts), interleaved in one run. The argument
+ * selects the benchmark; without one, both run.
+ *
+ * `failover` (the second half of `make bench-failover`) measures write downtime and lost acknowledged rows
+ * for the scenarios in FORM_ROWS, FORM_N=5 times each.
+ * `cost` (the second half of `make bench-cost`) measures the throughput of 8 writers (ROUNDS=5 of MS=4000).
+ *
+ * Writes topologies-failover.json and topologies-cost.json to out/ and docs/figures.
  */
 import { MYSQL_PORT } from "../api/wire/agent";
 import { install } from "../testkit/cluster/install";
@@ -44,7 +48,7 @@ async function main(): Promise<void> {
       note(`turn ${round + 1}: ${form}`);
       const door = await forms.become(form);
       for (const name of rows) await strike(form, name, { door, draw, found });
-      // A run that is stopped keeps its whole rounds.
+      // Publishes after each complete round, so that an interrupted run keeps its results.
       if ((at + 1) % FORMS.length === 0) publishGaps(found, rows);
     }
   } finally {
@@ -52,7 +56,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** Every form in each round, another one first each time. */
+/** Each round includes every variant and starts with a different one. */
 const turns = (rounds: number): readonly (readonly [number, Form])[] =>
   Array.from({ length: rounds }, (_, round) =>
     FORMS.map((_form, at) => [round, FORMS[(at + round) % FORMS.length] ?? "raft"] as const),
@@ -131,7 +135,7 @@ function publishGaps({ gaps, lost, wrong }: Figures, names: readonly TrialName[]
 
 function publish(result: Omit<Measured, "seed">): void {
   const path = writeResult({ ...result, seed: null });
-  // A run of some rows does not replace the published one of all.
+  // A run of selected scenarios must not replace the published results of a full run.
   if (process.env["FORM_ROWS"] === undefined) publishResult(result.name);
   for (const { row: name, p50, max, n, unit } of result.rows)
     note(`${name}: ${p50} ${unit} (at most ${max}, n=${n})`);

@@ -1,7 +1,7 @@
 /**
- * `make upgrade FROM=<commit>`: installs that release, makes a cluster, and brings this checkout's release
- * over it while clients write and admission is asked. The cluster may notice nothing: same pods, same mysqlds
- * and agents, same term. Its HAProxy pods may be replaced, one at a time and after draining.
+ * `make test-upgrade FROM=<commit>`: installs that release, creates a cluster, and upgrades the operator to
+ * this checkout while clients write and send admission requests. The cluster must keep its pods, its mysqld
+ * and agent processes, and its term. HAProxy pods may be replaced, one at a time and after draining.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -30,9 +30,9 @@ import { awaitProxies, watchProxies, type ProxyRollout } from "./proxyRollout";
 const CLUSTER: ClusterRef = { namespace: "porpoise-upgrade", name: "shop" };
 const PROXIES = 2;
 const WHOLE_MS = 180_000;
-/** Three sweeps of the new controller: by then it would have begun to restart pods. */
+/** Covers three periodic reconciles, by which time the new controller would have started any restart. */
 const WATCHED_MS = 95_000;
-/** Two cores build an image meanwhile. An election would change the term, too. */
+/** Allows for a concurrent build on two cores. An election is detected separately, by the term. */
 const GAP_MAX_MS = 3_000;
 
 async function main(): Promise<void> {
@@ -68,8 +68,8 @@ async function checkOut(commit: string, directory: string): Promise<void> {
 }
 
 /**
- * An older release must not be installed over a newer one. Refuses while there are clusters, except for one
- * that a run left.
+ * Uninstalls Porpoise, because an older release must not be installed over a newer one. Fails if any cluster
+ * exists other than one left by a previous run.
  */
 async function uninstall(): Promise<void> {
   await deleteNamespace(CLUSTER.namespace);
@@ -129,7 +129,7 @@ async function upgrade(hasProxy: boolean): Promise<void> {
   let rollout: ProxyRollout;
   try {
     await step("this checkout built", buildModule);
-    // Else it would go on with the former image, as a Node.js that the nodes have.
+    // Without this, the installer would keep using the previous release's image as the Node.js runtime.
     const node = { PORPOISE_NODE_IMAGE: IMAGES.node };
     rollout = await watchProxies(CLUSTER, async () => {
       await step("this checkout deployed over it, without an image", () => deploy(CHECKOUT, node));
@@ -159,7 +159,10 @@ async function upgrade(hasProxy: boolean): Promise<void> {
   for (const one of allWriters) one.forget();
 }
 
-/** What must stay as it is: the term, the primary, and of each member the pod, mysqld and the agent. */
+/**
+ * Describes what an upgrade must not change: the term, the primary, and each member's pod UID and process
+ * IDs.
+ */
 async function identities(): Promise<string> {
   const { cluster, pods, members } = await readView(CLUSTER);
   const each = pods.map(({ instance, uid }) => {

@@ -1,4 +1,4 @@
-/** Watches an idle cluster: changes of its term, and what its processes use. */
+/** Samples the resource usage of a cluster's processes and reports term changes. */
 import { readMembers } from "../testkit/cluster/read";
 import { row, type Row } from "../testkit/command/result";
 import { note, table } from "../testkit/command/terminal";
@@ -13,14 +13,13 @@ const MIB = 1024 ** 2;
 export type Sample = Map<string, Partial<Record<ProcessKind, Usage>>>;
 
 export interface Watched {
-  /** Of its namespace. */
   readonly namespace: string;
   readonly pods: readonly PodView[];
-  /** At the beginning. */
+  /** The term when sampling starts. */
   readonly term: number;
 }
 
-/** Samples until the time is over; says at once when the term changes. */
+/** Takes samples for `forMs`, and prints each term change when it is detected. */
 export async function watchIdle({ namespace, pods, term: first }: Watched, forMs: number): Promise<Sample[]> {
   const end = Date.now() + forMs;
   const series: Sample[] = [await sample(namespace, pods)];
@@ -40,7 +39,7 @@ async function sample(namespace: string, pods: readonly PodView[]): Promise<Samp
   return new Map(await Promise.all(readings));
 }
 
-/** Per pod and sample: memory, and CPU since the sample before; and the CPU of all three pods together. */
+/** Summarises the memory and CPU usage per pod, and the total CPU usage of all pods. */
 export function figures(series: readonly Sample[]): Row[] {
   const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
   const together = series
@@ -72,7 +71,6 @@ function shares(series: readonly Sample[], kind: ProcessKind): number[] {
   );
 }
 
-/** The figures as lines for the terminal. */
 export function usageTable(rows: readonly Row[]): readonly string[] {
   const cells = rows.map((one) => [
     one.row,

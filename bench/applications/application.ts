@@ -1,4 +1,4 @@
-/** An application: a root file system of its own, a web server in it, and a page to post to. */
+/** Runs a web application in its own root file system. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createWriteStream, mkdirSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -7,27 +7,27 @@ import { run } from "../../sandbox/run";
 import { waitFor } from "../../testkit/waits";
 import type { Login, Target } from "../../testkit/applications/target";
 
-/** How an application is set up: as its documentation begins, or with the settings of docs/drivers.md. */
+/** An application runs either with its installation defaults or with the settings of docs/drivers.md. */
 export const SETTINGS = ["as installed", "by drivers.md"] as const;
 export type Settings = (typeof SETTINGS)[number];
 
 export interface Application {
   readonly name: string;
-  /** Unpacks it and makes its tables, by its own installer. */
+  /** Unpacks the application and creates its tables with its own installer. */
   install(target: Target): Promise<void>;
-  /** Starts its web server; the address of its first page. */
+  /** Starts the application's web server. */
   start(target: Target, settings: Settings): Promise<Site>;
 }
 
 export interface Site {
-  /** The error that the user reads; undefined when the text was accepted. */
+  /** Returns the error shown to the user, or undefined if the post was accepted. */
   post(user: number, text: string, signal: AbortSignal): Promise<string | undefined>;
-  /** All texts that the application has, with duplicates. */
+  /** Returns all stored posts, including duplicates. */
   posts(users: number): Promise<string[]>;
   stop(): Promise<void>;
 }
 
-/** A root file system that `rootOf` made. */
+/** Runs commands in an application's unpacked root file system. */
 export class Root {
   constructor(
     readonly dir: string,
@@ -42,13 +42,13 @@ export class Root {
     writeFileSync(join(this.dir, path), text);
   }
 
-  /** Runs a program of it to its end. */
+  /** Runs a command in the chroot and waits for it to exit. */
   run(command: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<string> {
     const [program = "", ...args] = this.inside(command);
     return run(program, args, { timeoutMs: 600_000, env: { ...ENV, ...env } });
   }
 
-  /** Starts a server of it and waits until it listens; its output goes to out/applications-<name>.log. */
+  /** Starts a server in the chroot and waits until it listens. Logs to out/applications-<name>.log. */
   async serve(
     name: string,
     command: readonly string[],
@@ -76,11 +76,10 @@ export class Root {
   }
 }
 
-/** The account's Secret, as a pod has it. */
+/** The directory that holds the account's Secret, as if mounted in a pod. */
 export const SECRET = "/etc/porpoise";
 const ENV = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", HOME: "/tmp", LANG: "C.UTF-8" };
 
-/** `host:port`, as most installers want it. */
 export const serverOf = ({ host, port }: Login): string => `${host}:${port}`;
 
 const listens = (host: string, port: number): Promise<{ value: undefined } | string> =>
@@ -93,7 +92,7 @@ const listens = (host: string, port: number): Promise<{ value: undefined } | str
     socket.on("error", (error) => done(error.message));
   });
 
-/** Ends its process group: its workers, too. */
+/** Kills the server together with its workers. */
 async function end(child: ChildProcess): Promise<void> {
   if (child.pid === undefined || child.exitCode !== null) return;
   const gone = new Promise((resolve) => child.once("exit", resolve));

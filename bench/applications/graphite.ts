@@ -1,6 +1,6 @@
 /**
- * Graphite's web application: Python, Django, mysqlclient, threads that keep their connections. Its users
- * post events.
+ * Graphite's web application uses Python, Django and mysqlclient, with a persistent connection per thread.
+ * The simulated users post events.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { Root, SECRET, type Application, type Settings, type Site } from "./appl
 import { rootOf } from "../../testkit/applications/packages";
 import type { Login, Target } from "../../testkit/applications/target";
 
-/** The last has the name by which a library of Graphite's is looked for where nobody ran ldconfig. */
+/** libxcb1-dev provides the library name that Graphite looks up when ldconfig has not run. */
 const PACKAGES = ["graphite-web", "python3-mysqldb", "gunicorn", "libxcb1-dev"];
 const PORT = 8802;
 const SETTINGS = "etc/graphite/local_settings.py";

@@ -1,7 +1,7 @@
 /**
- * `make applications`: what the users of two applications see while their primary fails over;
- * out/applications.json. SANDBOX=1 uses the cluster `shop` of the sandbox, APPLICATION= one application,
- * SETTINGS= one way to set it up, FAULT= one fault.
+ * `make bench-applications`: measures what the users of two web applications experience during a failover,
+ * and writes out/applications.json. SANDBOX=1 uses the sandbox cluster `shop`. APPLICATION, SETTINGS and
+ * FAULT each select a single application, settings profile or fault.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { machine } from "../../testkit/command/result";
@@ -44,7 +44,10 @@ async function main(): Promise<void> {
   done("out/applications.json");
 }
 
-/** All, or the one that the environment names. @throws when there is none of that name */
+/**
+ * Returns the item named by the environment variable, or all items if it is unset. Throws for an unknown
+ * name.
+ */
 function wanted<T>(variable: string, all: readonly T[], nameOf: (one: T) => string): readonly T[] {
   const name = process.env[variable] ?? "";
   const found = all.filter((one) => name === "" || nameOf(one) === name);

@@ -1,4 +1,7 @@
-/** MediaWiki: PHP, mysqli, a connection for each request. Its users add lines to a page each. */
+/**
+ * MediaWiki uses PHP and mysqli, with one connection per request. Each simulated user appends lines to a
+ * page.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Root, SECRET, serverOf, type Application, type Settings, type Site } from "./application";
@@ -50,7 +53,7 @@ async function open(target: Target): Promise<Root> {
   return root;
 }
 
-/** Its limit of edits a minute is not what is looked at. */
+/** MediaWiki's edit rate limit would distort the measurement. */
 const OPEN_TO_ALL = "$wgRateLimits = [];\n$wgMainCacheType = CACHE_NONE;\n";
 
 function serversOf({ login }: Target, settings: Settings): string {
@@ -84,7 +87,7 @@ function site(api: string): Omit<Site, "stop"> {
     });
   return {
     async post(user, text, signal) {
-      // The token of anonymous users.
+      // Anonymous users have a fixed edit token.
       const edit = { action: "edit", title: pageOf(user), appendtext: `\n* ${text}`, token: "+\\" };
       const response = await ask(edit, signal);
       const said = await response.text();

@@ -1,6 +1,7 @@
 /**
- * `make applications-move`: MediaWiki runs on somebody's MySQL 8.0, and is moved into a cluster while people
- * edit pages, by the steps of docs/migration.md. Its database has one name, which leads to whoever writes.
+ * `make bench-migration`: migrates MediaWiki from an external MySQL 8.0 server into a cluster while users
+ * edit pages, following docs/migration.md. MediaWiki uses a single address that routes to the writable
+ * server.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -55,7 +56,7 @@ async function main(): Promise<void> {
   ends.push(() => name.close());
   const target = targetAt(name.port);
   await step("MediaWiki installed", () => mediawiki.install(target));
-  // As the check asks: its installer makes that one table by MyISAM.
+  // The installer creates this table with MyISAM, and the migration check requires InnoDB.
   await old.run(["ALTER TABLE wiki.searchindex ENGINE=InnoDB ROW_FORMAT=DYNAMIC"]);
   const site = await mediawiki.start(target, "as installed");
   ends.push(() => site.stop());
@@ -84,7 +85,7 @@ async function main(): Promise<void> {
   done(`${posted} texts were taken; lost: ${lost.length}; doubled: ${doubled.length}`);
 }
 
-/** MediaWiki needs no more of one. */
+/** Builds a target with only the members that MediaWiki uses. */
 const targetAt = (port: number): Target =>
   ({
     ...{ login: { ...LOGIN, host: "db", ip: "127.0.0.1", port, ca: "" }, listen: "127.0.0.1" },
