@@ -41,14 +41,17 @@ async function main(): Promise<void> {
     const prometheus = await startPrometheus(started, {
       ...{ port: 29_195, intervalSeconds: INTERVAL_S, scrapes: [{ job_name: "mysql", ...target }] },
     });
-    await waitUntil("its first look", async () => (await prometheus.ask("up == 1")).length === 1);
+    await waitUntil(
+      "the first Prometheus scrape",
+      async () => (await prometheus.ask("up == 1")).length === 1,
+    );
     const found: Seen[] = [];
     for (let round = 0; round < rounds; round += 1)
       for (const isWatched of round % 2 === 0 ? [false, true] : [true, false]) {
         await printLogs(cluster, isWatched ? { slow: {}, audit: true } : undefined);
         prometheus.rest(!isWatched);
         await sleep(2_000);
-        const name = `round ${round + 1}: ${isWatched ? "watched" : "not watched"}`;
+        const name = `round ${round + 1}: ${isWatched ? "monitoring on" : "monitoring off"}`;
         found.push(await step(name, () => watch(cluster, pod, { ms, isWatched })));
       }
     prometheus.rest(false);
@@ -58,7 +61,7 @@ async function main(): Promise<void> {
     const path = writeResult({ name: "day", seed: null, rows, ...none });
     publishResult("day");
     rows.forEach(({ row: name, p50, unit }) => note(`${name}: ${p50} ${unit}`));
-    done(`figures: ${path}`);
+    done(`results: ${path}`);
   } finally {
     await started.close();
     await cluster.close();
@@ -74,7 +77,7 @@ class Application {
     const own = new Application();
     const letsIn = (): Promise<boolean> =>
       connectApp(primary.host, 10_000).then((one) => (one.destroy(), true));
-    await waitUntil("the application's account", letsIn);
+    await waitUntil("the application account to accept logins", letsIn);
     await primary.sql("CREATE TABLE app.orders (id BIGINT PRIMARY KEY AUTO_INCREMENT, what VARCHAR(100))");
     void own.work(primary, writes);
     return own;

@@ -43,8 +43,8 @@ async function main(): Promise<void> {
     const only = await cluster.settled();
     await cluster.putIntent({ initialised: true });
     await prepare(cluster, only);
-    await step(`${tables} tables`, () => makeTables(only, tables));
-    const people = await step(`${users} accounts, logged in`, () => makePeople(only, users));
+    await step(`creating ${tables} tables`, () => makeTables(only, tables));
+    const people = await step(`creating and connecting ${users} accounts`, () => makePeople(only, users));
     const usual = await startMetrics(started, cluster, 29_124);
     const whole = await startMetrics(started, cluster, 29_134, { collectors: ["info_schema.tables"] });
     const forms: readonly Form[] = [
@@ -55,7 +55,7 @@ async function main(): Promise<void> {
     const rows: Row[] = [];
     for (const { name, pod } of forms)
       if (pod)
-        rows.push(...(await step(`${looks} looks: ${name}`, () => lookAt(only, { name, pod, looks }))));
+        rows.push(...(await step(`${looks} scrapes: ${name}`, () => lookAt(only, { name, pod, looks }))));
     const clients = await Promise.all(Array.from({ length: CLIENTS }, () => connectApp(only.host, 10_000)));
     const perSecond = new Map(forms.map(({ name }) => [name, [] as number[]]));
     for (let round = 0; round < rounds; round += 1)
@@ -71,8 +71,8 @@ async function main(): Promise<void> {
     const none = { lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
     const path = writeResult({ name: "exporter", seed: null, rows, ...none });
     publishResult("exporter");
-    rows.forEach(({ row: name, p50, max, unit }) => note(`${name}: ${p50} ${unit} (at most ${max})`));
-    done(`figures: ${path}`);
+    rows.forEach(({ row: name, p50, max, unit }) => note(`${name}: ${p50} ${unit} (max ${max})`));
+    done(`results: ${path}`);
   } finally {
     await started.close();
     await cluster.close();
@@ -91,7 +91,7 @@ async function prepare(cluster: Cluster, only: Instance): Promise<void> {
       (client) => (client.destroy(), true),
       () => false,
     );
-  await waitUntil("the application's account", letsIn);
+  await waitUntil("the application account to accept logins", letsIn);
   await letExporterIn(cluster, GRANTS);
   await only.sql("CREATE TABLE app.stock (id INT PRIMARY KEY, left_over INT)");
   await only.sql(

@@ -17,7 +17,7 @@ async function measureWindowMs(primary: Instance, user: string): Promise<number>
   await sleep(100 + Math.random() * 100);
   const client = new BinlogClient({ host: primary.host, port: PORTS.mysql, user, semiSync: true });
   const hasEnded = (): boolean => client.streams[0]?.endedAtMs !== undefined;
-  await waitUntil("the replica is disconnected", hasEnded).finally(() => client.close());
+  await waitUntil("the external replica to be disconnected", hasEnded).finally(() => client.close());
   const { requestedAtMs = NaN, endedAtMs = NaN } = client.streams[0] ?? {};
   return Math.round(endedAtMs - requestedAtMs);
 }

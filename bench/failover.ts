@@ -26,7 +26,9 @@ async function main(): Promise<void> {
   console.log(`seed ${seed}`);
   await install(step);
   await applyExample(CLUSTER.namespace);
-  await step("cluster shop whole", () => awaitHealthy(CLUSTER, { deadlineMs: 180_000 }));
+  await step("waiting for cluster shop to become healthy", () =>
+    awaitHealthy(CLUSTER, { deadlineMs: 180_000 }),
+  );
   const writers = await Writers.start(CLUSTER, { maxMs: 4 * 3600_000 });
   const incidents: Incident[] = [];
   let falseFailovers = 0;
@@ -51,10 +53,10 @@ async function main(): Promise<void> {
 }
 
 function tell(i: number, runs: number, { outage, before, after, comeback, wholeAfterMs }: Incident): void {
-  const silence = outage ? `${String(outage.ms).padStart(5)} ms` : "NO OK AGAIN";
+  const silence = outage ? `${String(outage.ms).padStart(5)} ms` : "WRITES DID NOT RESUME";
   const count = `${String(i).padStart(String(runs).length)}/${runs}`;
   note(
-    `${count}  ${silence}  ${before.primary} -> ${after.primary}  ${comeback.how}, whole after ${seconds(wholeAfterMs)}`,
+    `${count}  ${silence}  ${before.primary} -> ${after.primary}  ${comeback.how}, healthy after ${seconds(wholeAfterMs)}`,
   );
 }
 
@@ -79,7 +81,7 @@ async function report({ seed, writers, incidents, falseFailovers }: Report): Pro
       incidents.flatMap(({ perWriter }) => perWriter),
     ),
     ...row(
-      "whole again",
+      "healthy again",
       "ms",
       incidents.map(({ wholeAfterMs }) => wholeAfterMs),
     ),
@@ -96,9 +98,9 @@ async function report({ seed, writers, incidents, falseFailovers }: Report): Pro
   const cells = rows.map((one) => [one.row, ...[one.n, one.p50, one.p95, one.p99, one.max].map(String)]);
   for (const line of table(["ms", "n", "p50", "p95", "p99", "max"], cells, [1, 2, 3, 4, 5])) note(line);
   if (!isGood(judged)) throw new Error(verdictText(judged));
-  if (incidents.some(({ outage }) => !outage)) throw new Error("after a fault no client could write again");
+  if (incidents.some(({ outage }) => !outage)) throw new Error("writes did not resume after a fault");
   done(verdictText(judged));
-  done(`further elections: ${falseFailovers}; figures: ${path}`);
+  done(`additional elections: ${falseFailovers}; results: ${path}`);
   writers.forget();
 }
 

@@ -44,10 +44,10 @@ export class Forms {
   ) {}
 
   static async start(): Promise<Forms> {
-    await step("the proxies' images", () => loadHaproxy().then(loadRouter));
+    await step("loading the proxy images", () => loadHaproxy().then(loadRouter));
     await applyCluster(GROUP, { topology: "group" });
     const start = () => Promise.all([Porpoise.start(), Porpoise.of(GROUP)]);
-    const [direct, group] = await step("two clusters in quorum", start);
+    const [direct, group] = await step("waiting for both clusters to reach quorum", start);
     return new Forms(doorOf(direct), doorOf(group));
   }
 
@@ -77,7 +77,7 @@ export class Forms {
 
 /** The reason of the FaultTolerant condition shows whether commits wait for replicas. */
 const awaitCommits = (ref: ClusterRef, wanted: string): Promise<void> =>
-  waitFor(`FaultTolerant is ${wanted}`, LIMIT, async () => {
+  waitFor(`the FaultTolerant condition to have reason ${wanted}`, LIMIT, async () => {
     const { conditions } = (await readCluster(ref))?.status ?? {};
     const reason = conditions?.find(({ type }) => type === "FaultTolerant")?.reason;
     return reason === wanted ? { value: undefined } : String(reason);
@@ -87,7 +87,7 @@ const awaitCommits = (ref: ClusterRef, wanted: string): Promise<void> =>
 async function awaitProxies({ namespace, name }: ClusterRef): Promise<void> {
   const proxies = `deployment/${names.proxy(name)}`;
   await kubectl(["-n", namespace, "rollout", "status", proxies, "--timeout=200s"], { timeoutMs: 210_000 });
-  await waitFor("two proxies and no others", LIMIT, async () => {
+  await waitFor("exactly two proxy pods", LIMIT, async () => {
     const pods = await kubectl(["-n", namespace, "get", "pods", "-o", "name"]);
     const found = pods.split("\n").filter((pod) => pod.startsWith(`pod/${names.proxy(name)}-`));
     return found.length === 2 ? { value: undefined } : found.join(", ");

@@ -33,7 +33,7 @@ async function main(): Promise<void> {
         (client) => (client.destroy(), true),
         () => false,
       );
-    await waitUntil("the application's account", letsIn);
+    await waitUntil("the application account to accept logins", letsIn);
     await only.sql("CREATE TABLE app.stock (id INT PRIMARY KEY, left_over INT)");
     await only.sql(
       `INSERT INTO app.stock WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 900) SELECT i, i FROM n`,
@@ -47,11 +47,14 @@ async function main(): Promise<void> {
         const rate = await step(`round ${round + 1}: ${name}`, () => load(clients, ms));
         perSecond.get(name)?.push(rate);
       }
-    const rows = [...ratios(perSecond), ...(await step(`${DIGESTS} digests`, () => looks(only, clients[0])))];
+    const rows = [
+      ...ratios(perSecond),
+      ...(await step(`polling ${DIGESTS} digests`, () => looks(only, clients[0]))),
+    ];
     const none = { lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
     const path = writeResult({ name: "logs", seed: null, rows, ...none });
     publishResult("logs");
-    done(`${rows.map(({ row: name, p50, unit }) => `${name}: ${p50} ${unit}`).join("; ")}; figures: ${path}`);
+    done(`${rows.map(({ row: name, p50, unit }) => `${name}: ${p50} ${unit}`).join("; ")}; results: ${path}`);
   } finally {
     await cluster.close();
   }

@@ -37,14 +37,14 @@ const user = (name: string, spec: object): object => ({
 });
 
 async function untilReady(count: number): Promise<void> {
-  await waitFor(`${count} users Ready`, { deadlineMs: LIMIT_MS, everyMs: 250 }, async () => {
+  await waitFor("all MySQLUsers to become Ready", { deadlineMs: LIMIT_MS, everyMs: 250 }, async () => {
     const all = await kube().list<Declared>({
       apiVersion: API_VERSION,
       kind: "MySQLUser",
       namespace: SHOP.namespace,
     });
     const ready = all.filter(({ status }) => status?.phase === "Ready").length;
-    return ready >= count ? { value: ready } : `${ready} are`;
+    return ready >= count ? { value: ready } : `${ready} of ${count} are Ready`;
   });
 }
 
@@ -99,16 +99,18 @@ async function main(): Promise<void> {
   await ensureNamespace(SHOP.namespace);
   try {
     await applyExample(SHOP.namespace);
-    const connection = await step("three members, and one who observes them", observe);
-    const without = await step("at rest without them", () => rest("without them", connection, minutes));
+    const connection = await step("waiting for the cluster and the monitoring account", observe);
+    const without = await step("measuring idle load without users", () =>
+      rest("without users", connection, minutes),
+    );
     const grants = [{ scope: "orders.*", preset: "readWrite" }];
     const objects = Array.from({ length: count }, (_, at) => user(`u${at}`, { grants }));
     const from = await read(connection);
     await step("kubectl apply", () => applyManifests(objects, { timeoutMs: LIMIT_MS }));
     const appliedMs = Date.now() - from.at;
-    await step("until all are Ready", () => untilReady(count + 1));
+    await step("waiting for all users to become Ready", () => untilReady(count + 1));
     const making = { name: "until Ready", from, to: await read(connection) };
-    const quiet = await step("at rest with them", () => rest("with them", connection, minutes));
+    const quiet = await step("measuring idle load with users", () => rest("with users", connection, minutes));
     connection.destroy();
     report(count, appliedMs, { making, without, quiet });
   } finally {
@@ -133,16 +135,16 @@ function report(
     ["controller, memory before", "MiB", from.controllerBytes / MIB],
     ["controller, memory after", "MiB", quiet.to.controllerBytes / MIB],
     ...[without, quiet].flatMap((phase) => [
-      [`statements a minute ${phase.name}`, "", perMinute(phase, "statements")] as const,
-      [`their time a minute ${phase.name}`, "ms", perMinute(phase, "statementsMs")] as const,
-      [`controller, CPU a minute ${phase.name}`, "ms", perMinute(phase, "controllerMs")] as const,
+      [`statements per minute ${phase.name}`, "", perMinute(phase, "statements")] as const,
+      [`statement time per minute ${phase.name}`, "ms", perMinute(phase, "statementsMs")] as const,
+      [`controller, CPU per minute ${phase.name}`, "ms", perMinute(phase, "controllerMs")] as const,
     ]),
   ];
   console.log(`${count} users`);
   for (const [what, unit, value] of figures) console.log(`  ${what}: ${value.toFixed(1)} ${unit}`.trimEnd());
   const none = { seed: null, lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
   const rows = figures.flatMap(([what, unit, value]) => row(what, unit, [value]));
-  done(`figures: ${writeResult({ name: "many-users", ...none, rows })}`);
+  done(`results: ${writeResult({ name: "many-users", ...none, rows })}`);
 }
 
 main().catch((cause: unknown) => fail(cause, LOOK));

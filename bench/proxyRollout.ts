@@ -6,6 +6,8 @@ import { kube, type ClusterRef } from "../testkit/cluster/read";
 import { sleep, waitFor } from "../testkit/waits";
 
 const SAMPLE_MS = 500;
+/** The sidecar's log message when it starts draining: the current text, and the text of release 0.3.0. */
+const DRAIN_LOG_MESSAGES = ["draining client connections", "lets the clients go"];
 
 const listProxies = ({ namespace, name }: ClusterRef): Promise<readonly Pod[]> =>
   kube().list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels: podLabels(name) });
@@ -47,7 +49,7 @@ export async function watchProxies(ref: ClusterRef, work: () => Promise<void>): 
     mostTerminating = Math.max(mostTerminating, terminating.length);
     for (const name of terminating.filter((one) => !drained.has(one))) {
       const log = await kubectl(["-n", ref.namespace, "logs", name, "-c", "guide"]).catch(() => "");
-      if (log.includes("lets the clients go")) drained.add(name);
+      if (DRAIN_LOG_MESSAGES.some((message) => log.includes(message))) drained.add(name);
     }
   }
   const remaining = new Set((await listProxies(ref)).map(({ metadata }) => metadata.name));

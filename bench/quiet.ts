@@ -16,7 +16,9 @@ async function main(): Promise<void> {
   const minutes = setting("MINUTES", 30);
   await install(step);
   await applyExample(CLUSTER.namespace);
-  const start = await step("cluster shop whole", () => awaitHealthy(CLUSTER, { deadlineMs: 180_000 }));
+  const start = await step("waiting for cluster shop to become healthy", () =>
+    awaitHealthy(CLUSTER, { deadlineMs: 180_000 }),
+  );
   const series = await watchIdle(
     { ...CLUSTER, pods: start.pods, term: leadershipOf(start).term },
     minutes * 60_000,
@@ -34,9 +36,9 @@ async function main(): Promise<void> {
     falseFailovers,
     faults: 0,
   });
-  done(`${falseFailovers} changes of the term in ${minutes} quiet minutes; figures: ${path}`);
+  done(`term changes in ${minutes} min without load: ${falseFailovers}; results: ${path}`);
   if (falseFailovers > 0)
-    throw new Error(`${falseFailovers} elections in a quiet cluster: see the agents' logs`);
+    throw new Error(`the idle cluster held ${formatCount(falseFailovers, "election")}; check the agent logs`);
 }
 
 main().catch((cause: unknown) => fail(cause, LOOK));

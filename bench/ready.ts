@@ -33,7 +33,7 @@ async function main(): Promise<void> {
         times.map(({ readyMs }) => readyMs),
       ),
       ...row(
-        "apply to whole",
+        "apply to healthy",
         "ms",
         times.map(({ wholeMs }) => wholeMs),
       ),
@@ -43,7 +43,7 @@ async function main(): Promise<void> {
     falseFailovers: 0,
     faults: 0,
   });
-  done(`figures: ${path}`);
+  done(`results: ${path}`);
 }
 
 async function measure(ref: ClusterRef): Promise<Times> {
@@ -53,7 +53,7 @@ async function measure(ref: ClusterRef): Promise<Times> {
   try {
     const from = Date.now();
     await applyExample(ref.namespace);
-    const ready = waitFor("condition Ready", { deadlineMs: 180_000, everyMs: 100 }, async () => {
+    const ready = waitFor("the Ready condition", { deadlineMs: 180_000, everyMs: 100 }, async () => {
       const condition = (await readCluster(ref))?.status?.conditions?.find(({ type }) => type === "Ready");
       return condition?.status === "True"
         ? { value: Date.now() - from }
@@ -65,7 +65,7 @@ async function measure(ref: ClusterRef): Promise<Times> {
     });
     const [readyMs] = await Promise.all([ready, whole]);
     const times = { readyMs, wholeMs: Date.now() - from };
-    done(`${ref.namespace}: Ready after ${seconds(times.readyMs)}, whole after ${seconds(times.wholeMs)}`);
+    done(`${ref.namespace}: Ready after ${seconds(times.readyMs)}, healthy after ${seconds(times.wholeMs)}`);
     return times;
   } finally {
     await deleteNamespace(ref.namespace);

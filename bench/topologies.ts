@@ -45,14 +45,14 @@ async function main(): Promise<void> {
   try {
     if (half !== "failover") publishCost(await measureLoad(forms, { rounds, ms }));
     for (const [at, [round, form]] of turns(half === "cost" ? 0 : n).entries()) {
-      note(`turn ${round + 1}: ${form}`);
+      note(`round ${round + 1}: ${form}`);
       const door = await forms.become(form);
       for (const name of rows) await strike(form, name, { door, draw, found });
       // Publishes after each complete round, so that an interrupted run keeps its results.
       if ((at + 1) % FORMS.length === 0) publishGaps(found, rows);
     }
   } finally {
-    await step("the clusters removed", () => forms.remove());
+    await step("deleting the clusters", () => forms.remove());
   }
 }
 
@@ -72,7 +72,7 @@ async function measureLoad(
     for (const [round, form] of turns(rounds)) {
       const { target } = (await forms.become(form)).subject;
       const found = await loader.load({ ...target, port: MYSQL_PORT, writers: WRITERS, warmMs: 1_000, ms });
-      note(`round ${round + 1}: ${form}: ${found.perSecond} commits a second`);
+      note(`round ${round + 1}: ${form}: ${found.perSecond} commits per second`);
       add(perSecond, form, found.perSecond);
       await sleep(1_500);
     }
@@ -130,7 +130,8 @@ function publishGaps({ gaps, lost, wrong }: Figures, names: readonly TrialName[]
     lost: safe,
     ...wrong,
   });
-  if (safe > 0) throw new Error("rows were lost although commits wait for other members");
+  if (safe > 0)
+    throw new Error("acknowledged rows were lost in a topology whose commits wait for other members");
 }
 
 function publish(result: Omit<Measured, "seed">): void {
@@ -138,8 +139,8 @@ function publish(result: Omit<Measured, "seed">): void {
   // A run of selected scenarios must not replace the published results of a full run.
   if (process.env["FORM_ROWS"] === undefined) publishResult(result.name);
   for (const { row: name, p50, max, n, unit } of result.rows)
-    note(`${name}: ${p50} ${unit} (at most ${max}, n=${n})`);
-  done(`figures: ${path}`);
+    note(`${name}: ${p50} ${unit} (max ${max}, n=${n})`);
+  done(`results: ${path}`);
 }
 
 main()

@@ -37,25 +37,28 @@ const GAP_MAX_MS = 3_000;
 
 async function main(): Promise<void> {
   const from = process.env["FROM"] ?? "";
-  if (from === "") throw new Error("FROM names no release: make upgrade FROM=<commit>");
-  if (!(await isUp())) await step("sandbox: Kubernetes on three nodes", up);
+  if (from === "") throw new Error("FROM is not set. Usage: make test-upgrade FROM=<commit>");
+  if (!(await isUp())) await step("starting the three-node sandbox", up);
   const old = mkdtempSync(join(tmpdir(), "porpoise-former-"));
   try {
-    await step(`${from} checked out`, () => checkOut(from, old));
-    await step("whatever is installed taken away", uninstall);
-    await step(`${from} built, its images on the nodes`, () => loadOld(old));
-    await step(`${from} deployed`, () => deploy(old));
+    await step(`checking out ${from}`, () => checkOut(from, old));
+    await step("removing any existing installation", uninstall);
+    await step(`building ${from} and loading its images`, () => loadOld(old));
+    await step(`deploying ${from}`, () => deploy(old));
     await ensureNamespace(CLUSTER.namespace);
     await kubectl(["-n", CLUSTER.namespace, "apply", "-f", join(old, EXAMPLE)]);
-    await step("its cluster whole", () => awaitHealthy(CLUSTER, { deadlineMs: WHOLE_MS }));
-    const hasProxy = existsSync(join(old, "capabilities/proxy"));
-    if (hasProxy) await step("HAProxy in front of the cluster", addProxy);
+    await step("waiting for the cluster to become healthy", () =>
+      awaitHealthy(CLUSTER, { deadlineMs: WHOLE_MS }),
+    );
+    // The CRD keeps its path across releases, whereas source folders move.
+    const hasProxy = readFileSync(join(old, "crds/mysqlcluster.yaml"), "utf8").includes("haproxy");
+    if (hasProxy) await step("adding HAProxy to the cluster", addProxy);
     await upgrade(hasProxy);
   } finally {
     await run("git", ["worktree", "remove", "--force", old], { cwd: CHECKOUT }).catch(() => undefined);
     rmSync(old, { recursive: true, force: true });
   }
-  await step("cluster removed", () => deleteNamespace(CLUSTER.namespace));
+  await step("deleting the cluster", () => deleteNamespace(CLUSTER.namespace));
 }
 
 /** Uses this checkout's packages when both have the same lock file. */
@@ -115,7 +118,8 @@ function checkProxies(rollout: ProxyRollout, gapMs: number | undefined): void {
     throw new Error("a proxy pod stopped serving before its replacement was ready");
   if (mostTerminating > 1) throw new Error("several proxy pods were terminated at the same time");
   if (drained < replaced) throw new Error("a proxy pod was replaced without draining");
-  if (gapMs === undefined || gapMs > GAP_MAX_MS) throw new Error("writes through the proxies waited");
+  if (gapMs === undefined || gapMs > GAP_MAX_MS)
+    throw new Error(`writes through the proxies stalled for more than ${GAP_MAX_MS} ms`);
 }
 
 async function upgrade(hasProxy: boolean): Promise<void> {
@@ -128,12 +132,12 @@ async function upgrade(hasProxy: boolean): Promise<void> {
   let asked: Awaited<ReturnType<typeof admission.stop>> | undefined;
   let rollout: ProxyRollout;
   try {
-    await step("this checkout built", buildModule);
+    await step("building this checkout", buildModule);
     // Without this, the installer would keep using the previous release's image as the Node.js runtime.
     const node = { PORPOISE_NODE_IMAGE: IMAGES.node };
     rollout = await watchProxies(CLUSTER, async () => {
-      await step("this checkout deployed over it, without an image", () => deploy(CHECKOUT, node));
-      await step("the new controller looks at everything three times", () => sleep(WATCHED_MS));
+      await step("upgrading to this checkout without building an image", () => deploy(CHECKOUT, node));
+      await step("waiting for three periodic reconciles by the new controller", () => sleep(WATCHED_MS));
       if (hasProxy) await awaitProxies(CLUSTER, PROXIES, WHOLE_MS);
     });
   } finally {
@@ -145,17 +149,20 @@ async function upgrade(hasProxy: boolean): Promise<void> {
   const after = await identities();
   note(`before: ${before}`);
   note(`after:  ${after}`);
-  note(`longest write gap ${gap?.ms} ms; admission answered ${asked.answered} of our writes`);
+  note(`longest write gap ${gap?.ms} ms; admission requests answered: ${asked.answered}`);
   if (proxied) checkProxies(rollout, longestSilence(proxied.entries(), period)?.ms);
-  if (asked.refused.length > 0) throw new Error(`admission refused: ${asked.refused[0]}`);
-  if (after !== before) throw new Error("the upgrade was noticed: another pod, process or term");
-  if (gap === undefined || gap.ms > GAP_MAX_MS) throw new Error("the upgrade was noticed: writes waited");
+  if (asked.refused.length > 0)
+    throw new Error(`an admission request failed during the upgrade: ${asked.refused[0]}`);
+  if (after !== before)
+    throw new Error("the upgrade replaced a pod, restarted a process or caused an election");
+  if (gap === undefined || gap.ms > GAP_MAX_MS)
+    throw new Error(`writes stalled for more than ${GAP_MAX_MS} ms during the upgrade`);
   const judged = await verdict(
     CLUSTER,
     allWriters.map((one) => ({ run: one.run, entries: one.entries() })),
   );
   if (!isGood(judged)) throw new Error(verdictText(judged));
-  done(`nobody noticed; ${verdictText(judged)}`);
+  done(`the upgrade caused no disruption; ${verdictText(judged)}`);
   for (const one of allWriters) one.forget();
 }
 

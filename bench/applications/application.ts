@@ -61,8 +61,8 @@ export class Root {
     const child = spawn(program, args, { detached: true, env: { ...ENV, ...env } });
     child.stdout.pipe(log, { end: false });
     child.stderr.pipe(log, { end: false });
-    await waitFor(`${name} at port ${port}`, { deadlineMs: 120_000 }, () => {
-      if (child.exitCode !== null) throw new Error(`it ended with ${child.exitCode}`);
+    await waitFor(`${name} to listen on port ${port}`, { deadlineMs: 120_000 }, () => {
+      if (child.exitCode !== null) throw new Error(`${name} exited with code ${child.exitCode}`);
       return listens(this.target.listen, port);
     });
     return async () => {

@@ -28,11 +28,13 @@ async function main(): Promise<void> {
   const applications = wanted("APPLICATION", [mediawiki, graphite], ({ name }) => name);
   const isSandbox = process.env["SANDBOX"] === "1";
   const faults = wanted<Fault>("FAULT", isSandbox ? [...FAULTS, RENEWAL] : FAULTS, String);
-  const target = isSandbox ? await sandbox() : await step("a cluster on loopback", () => loopback());
+  const target = isSandbox
+    ? await sandbox()
+    : await step("starting a cluster on loopback addresses", () => loopback());
   const seen: Seen[] = [];
   try {
     for (const application of applications) {
-      await step(`${application.name} installed`, () => application.install(target));
+      await step(`installing ${application.name}`, () => application.install(target));
       for (const settings of wanted("SETTINGS", SETTINGS, String))
         seen.push(...(await use(application, { target, settings, faults })));
     }
@@ -81,7 +83,7 @@ async function use(application: Application, { target, settings, faults }: Use):
     await users.stop();
     const kept = compare(users.presses, await site.posts(USERS));
     tell(`${application.name}, ${settings}`, seen);
-    note(`${kept.posted} texts were taken; lost: ${kept.lost.length}; doubled: ${kept.doubled.length}`);
+    note(`posts accepted: ${kept.posted}; lost: ${kept.lost.length}; duplicated: ${kept.doubled.length}`);
   } finally {
     await site.stop();
   }
@@ -96,7 +98,7 @@ function tell(title: string, seen: readonly Seen[]): void {
       .map(([error, count]) => `${count} x ${error}`)
       .join("; "),
   ]);
-  for (const line of table(["fault", "nobody could post", "longest wait", "errors read"], rows, [1, 2]))
+  for (const line of table(["fault", "write downtime", "longest wait", "errors shown"], rows, [1, 2]))
     note(line);
 }
 

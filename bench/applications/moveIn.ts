@@ -46,7 +46,7 @@ const ends: (() => unknown)[] = [() => rmSync(directory, { recursive: true, forc
 
 async function main(): Promise<void> {
   await bundle();
-  const old = await step("MySQL 8.0", () =>
+  const old = await step("starting the MySQL 8.0 source server", () =>
     OutsideMysql.start("8.0", { directory: join(directory, "old"), port: OLD_PORT }),
   );
   ends.push(() => old.close());
@@ -55,7 +55,7 @@ async function main(): Promise<void> {
   const name = await Service.open(async () => endpoint);
   ends.push(() => name.close());
   const target = targetAt(name.port);
-  await step("MediaWiki installed", () => mediawiki.install(target));
+  await step("installing MediaWiki", () => mediawiki.install(target));
   // The installer creates this table with MyISAM, and the migration check requires InnoDB.
   await old.run(["ALTER TABLE wiki.searchindex ENGINE=InnoDB ROW_FORMAT=DYNAMIC"]);
   const site = await mediawiki.start(target, "as installed");
@@ -67,22 +67,25 @@ async function main(): Promise<void> {
     () => users.presses.filter(({ error }) => !error).length > USERS,
     120_000,
   );
-  const primary = await step("copied, and followed", () => follow(old));
-  const { tables, rows, different, skipped } = await step("compared", () => verify(primary));
+  const primary = await step("copying the data and starting replication", () => follow(old));
+  const { tables, rows, different, skipped } = await step("verifying the data", () => verify(primary));
   note(`${tables} tables, ${rows} rows; different: ${different.length}; not compared: ${skipped.length}`);
   const closedAt = Date.now();
-  await step("cut over", () => cutOver(old, primary));
+  await step("cutting over", () => cutOver(old, primary));
   endpoint = { host: primary.host, port: PORTS.mysql };
   await sleep(10_000);
   await users.stop();
-  const windows = { before: { from, to: closedAt }, "at the cut-over": { from: closedAt, to: Date.now() } };
+  const windows = {
+    before: { from, to: closedAt },
+    "during the cutover": { from: closedAt, to: Date.now() },
+  };
   for (const [when, window] of Object.entries(windows)) {
     const { silenceMs, errors } = experience(users.presses, window);
-    note(`${when}: nobody could post for ${seconds(silenceMs)}; errors read: ${JSON.stringify(errors)}`);
+    note(`${when}: write downtime ${seconds(silenceMs)}; errors shown: ${JSON.stringify(errors)}`);
   }
   const { posted, lost, doubled } = compare(users.presses, await site.posts(USERS));
   if (lost.length + different.length > 0) throw new Error(JSON.stringify({ lost, different }));
-  done(`${posted} texts were taken; lost: ${lost.length}; doubled: ${doubled.length}`);
+  done(`posts accepted: ${posted}; lost: ${lost.length}; duplicated: ${doubled.length}`);
 }
 
 /** Builds a target with only the members that MediaWiki uses. */
@@ -114,7 +117,11 @@ async function follow(old: OutsideMysql): Promise<Instance> {
     () => link.child.kill("SIGKILL"),
   );
   const primary = await cluster.settled({ limitMs: 120_000 });
-  await waitUntil("it follows", async () => (await primary.status()).site?.isCurrent === true, 300_000);
+  await waitUntil(
+    "the cluster to catch up with the source",
+    async () => (await primary.status()).site?.isCurrent === true,
+    300_000,
+  );
   return primary;
 }
 
@@ -132,7 +139,10 @@ async function cutOver(old: OutsideMysql, primary: Instance): Promise<void> {
     readSiteAnswer((await primary.ask("POST", "/v1/site", { do: "cutOver", forMs: 60_000 })).body);
   await order();
   await old.run(["SET GLOBAL super_read_only=ON"]);
-  await waitUntil("it takes the writes", async () => (await primary.status()).site?.phase === "writes");
+  await waitUntil(
+    "the cluster to accept writes",
+    async () => (await primary.status()).site?.phase === "writes",
+  );
 }
 
 main()
