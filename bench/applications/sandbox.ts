@@ -1,6 +1,6 @@
 /**
- * The cluster `shop` of the sandbox: a real Kubernetes with the real Service. The applications run in the
- * control plane's network.
+ * Uses the sandbox cluster `shop` through its Kubernetes Service. The applications run in the control plane's
+ * network namespace.
  */
 import { mkdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -28,9 +28,9 @@ import { RENEWAL, type Fault, type Undo, type Target } from "../../testkit/appli
 const REF: ClusterRef = { namespace: "default", name: "shop" };
 const PROCESSES = ["supervisor", "agent", "mysqld"] as const;
 const FROZEN_MS = 15_000;
-/** A kubelet brings a changed Secret into its pods within so long, or so. */
+/** The approximate time that a kubelet takes to update a mounted Secret. */
 const MOUNT_MS = 60_000;
-/** The clients of a cluster have five minutes to learn of a new CA. */
+/** CA rotation gives clients five minutes to load the new CA. */
 const RENEWED = "900s";
 const USER = "web";
 
@@ -58,7 +58,7 @@ export async function sandbox(): Promise<Target> {
       const where = { host: addresses[0], port: MYSQL_PORT, ssl };
       return query({ ...where, user: username, password: now["password"] ?? "", database }, statement);
     },
-    // It runs on, as after `make quickstart`.
+    // The cluster keeps running, as it does after `make quickstart`.
     close: () => Promise.resolve(),
   };
 }
@@ -98,7 +98,7 @@ async function renew(pod: string): Promise<Undo> {
   await killInPod(pod, "mysqld");
   return async () => {
     for (const name of [password, ca]) await wait(`mysqloperation/${name}`, SUCCEEDED, RENEWED);
-    // By then the applications have read both.
+    // Gives the applications time to load the new password and CA.
     await sleep(MOUNT_MS);
   };
 }
@@ -112,7 +112,7 @@ const wait = (object: string, until: string, timeout: string): Promise<string> =
 
 let operations = 0;
 
-/** @returns the operation's name */
+/** Creates a MySQLOperation and returns its name. */
 async function operate(type: string, details: object = {}): Promise<string> {
   const name = `applications-${Date.now()}-${(operations += 1)}`;
   await applyManifests([declared("MySQLOperation", name, { type, ...details })]);

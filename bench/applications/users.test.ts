@@ -4,7 +4,7 @@ import { compare, experience, type Press } from "./users";
 const press = (text: string, from: number, to: number, error?: string): Press => ({
   ...{ user: Number(text.split(".")[0]), text, from, to, error },
 });
-/** User 1 reads an error twice, user 2 waits for one long answer. */
+/** User 1 gets two errors, and user 2 waits for one slow response. */
 const PRESSES = [
   press("1.1", 900, 1_000),
   press("2.1", 1_000, 1_050),
@@ -14,7 +14,7 @@ const PRESSES = [
   press("2.2", 1_300, 2_900),
 ];
 
-test("what a fault was to the users", () => {
+test("user impact reports the write downtime, the longest wait and the errors shown", () => {
   expect(experience(PRESSES, { from: 1_060, to: 3_000 })).toEqual({
     silenceMs: 1_200,
     waitMs: 1_600,
@@ -22,11 +22,11 @@ test("what a fault was to the users", () => {
   });
 });
 
-test("nobody's text was taken: the whole window", () => {
+test("downtime covers the whole window when no post was accepted", () => {
   expect(experience(PRESSES.slice(2, 4), { from: 1_060, to: 3_000 }).silenceMs).toBe(1_940);
 });
 
-test("a text that was taken and is not there is lost; one that is there twice was doubled", () => {
+test("reports an accepted post as lost if it is missing, and as duplicated if it is stored twice", () => {
   expect(compare(PRESSES, ["1.1", "1.2", "1.2", "2.2", "3.9"])).toEqual({
     posted: 4,
     lost: ["2.1"],

@@ -1,27 +1,25 @@
-/** Simulated users: each posts one text after the other, and again after an error. */
+/** Simulates users who submit posts one after another and retry after an error. */
 import { sleep } from "../../testkit/waits";
 import type { Site } from "./application";
 
-/** One press of the button. */
 export interface Press {
   readonly user: number;
   readonly text: string;
-  /** Epoch, ms. */
+  /** Start time, in epoch milliseconds. */
   readonly from: number;
   readonly to: number;
-  /** The error that the user read; absent when the text was accepted. */
+  /** The error shown to the user. Undefined if the post was accepted. */
   readonly error?: string;
 }
 
-/** Between two texts, and before the button is pressed again. */
+/** The pause between posts and before a retry. */
 const PAUSE_MS = 250;
-/** Then the user stops waiting for the page. */
 const PATIENCE_MS = 60_000;
 
 export class Users {
   readonly presses: Press[] = [];
   private going = true;
-  /** Distinguishes the texts from those of earlier runs. */
+  /** Distinguishes this run's posts from those of earlier runs. */
   private readonly run = Date.now().toString(36);
   private readonly done: Promise<unknown>;
 
@@ -32,7 +30,7 @@ export class Users {
     this.done = Promise.all(Array.from({ length: count }, (_, user) => this.post(user)));
   }
 
-  /** Waits for the answer to the last text of each. */
+  /** Stops posting and waits for each user's last post to complete. */
   async stop(): Promise<void> {
     this.going = false;
     await this.done;
@@ -56,17 +54,16 @@ export class Users {
   }
 }
 
-/** What a fault was to the users. */
 export interface Experience {
-  /** Longest time in which no text was accepted, ms. */
+  /** The longest period in which no post was accepted. */
   readonly silenceMs: number;
-  /** Longest time from the first press until a text was accepted, ms. */
+  /** The longest time from a post's first attempt until it was accepted. */
   readonly waitMs: number;
-  /** Error → how often it was read. */
+  /** The number of times each error was shown. */
   readonly errors: Readonly<Record<string, number>>;
 }
 
-/** Of the presses that were answered in the window. Pure. */
+/** Summarises the attempts that completed within the window. */
 export function experience(presses: readonly Press[], window: { from: number; to: number }): Experience {
   const within = presses.filter(({ to }) => to >= window.from && to <= window.to);
   const taken = within.filter(({ error }) => error === undefined).map(({ to }) => to);
@@ -86,7 +83,7 @@ export function experience(presses: readonly Press[], window: { from: number; to
   };
 }
 
-/** Compares the accepted texts with those that the application has. Pure. */
+/** Compares the accepted posts with those that the application has stored. */
 export function compare(
   presses: readonly Press[],
   there: readonly string[],

@@ -15,7 +15,7 @@ const FOUND: BackupFigures = {
   applied: [500],
 };
 
-test("ratios are of medians, and memory is the most that any Job had", () => {
+test("backup ratios compare medians, and memory is the peak of any Job", () => {
   expect(ratiosOf(FOUND)).toEqual({
     "backup / cp": 0.5,
     "restore / cp": 0.55,
@@ -25,7 +25,7 @@ test("ratios are of medians, and memory is the most that any Job had", () => {
   });
 });
 
-test("what was not measured is no figure, and reaches no goal", () => {
+test("a missing measurement produces no row and meets no goal", () => {
   const none = { ...FOUND, applied: [] };
   expect(ratiosOf(none)["archive applied / written"]).toBeNaN();
   expect(isReached("archive applied / written", NaN)).toBe(false);
@@ -37,6 +37,6 @@ test.each([
   ["backup / cp", 0.49, false],
   ["memory of a Job, MiB", 512, true],
   ["memory of a Job, MiB", 513, false],
-] as const)("%s of %d: %s", (what, value, reached) => {
+] as const)("goal '%s' is met by %d: %s", (what, value, reached) => {
   expect(isReached(what, value)).toBe(reached);
 });

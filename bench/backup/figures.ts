@@ -1,9 +1,9 @@
-/** What `make bench-backup` found, as rows and as ratios. Pure. */
+/** Converts the measurements of `make bench-backup` to result rows and ratios. */
 import { row, type Row } from "../../testkit/command/result";
 
 const MIB = 2 ** 20;
 
-/** Bytes a second, of every round. */
+/** Bytes per second, with one value per round. */
 export interface Rates {
   readonly cp: readonly number[];
   readonly backup: readonly number[];
@@ -12,18 +12,18 @@ export interface Rates {
 
 export interface BackupFigures extends Rates {
   readonly gib: number;
-  /** Of a Job and its mysqld together, bytes. */
+  /** Peak memory of the Job and its mysqld together, in bytes. */
   readonly backupMemory: readonly number[];
   readonly restoreMemory: readonly number[];
-  /** Commits a second on the primary. */
+  /** Commits per second on the primary without a backup (`alone`) and during one (`beside`). */
   readonly alone: readonly number[];
   readonly beside: readonly number[];
-  /** Transactions a second: as clients made them while they were archived, and as a restore applied them. */
+  /** Transactions per second, as written by clients during archiving and as applied by a restore. */
   readonly written: readonly number[];
   readonly applied: readonly number[];
 }
 
-/** What each ratio should be at least, or at most. */
+/** The minimum or maximum target for each result. */
 export const GOALS = {
   "backup / cp": { least: 0.5 },
   "restore / cp": { least: 0.5 },
@@ -61,12 +61,12 @@ export function ratiosOf(found: BackupFigures): Readonly<Record<Ratio, number>> 
   };
 }
 
-/** Of the medians, to a hundredth. */
+/** Rounds to two decimal places. */
 function ratio(one: readonly number[], other: readonly number[]): number {
   return Math.round((100 * median(one)) / median(other)) / 100;
 }
 
-/** NaN without values: no figure is better than one that was not measured. */
+/** Returns NaN for an empty list, so that a missing measurement cannot look like a result. */
 function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]];

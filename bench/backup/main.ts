@@ -1,14 +1,14 @@
 /**
- * `make bench-backup`: backups and restores beside `cp` of the same data, what a backup costs clients, how
- * fast an archive is applied, and the memory of the Jobs; by their programs, with real mysqlds, without
- * Kubernetes. out/backup.json, docs/figures/backup.json.
+ * `make bench-backup`: compares backup and restore speed with `cp` of the same data, and measures a backup's
+ * effect on clients, binary log replay speed and Job memory. Runs the Job programs against real mysqld
+ * processes, without Kubernetes. Writes out/backup.json and docs/figures/backup.json.
  *
- *   GIB=1,3,10     sizes of the data; the machine needs six times as much room
- *   ROUNDS=3       of cp, backup and restore, taking turns; default: 3 up to 1 GiB, 2 up to 3, else 1
- *   ARCHIVE_S=60   of writes into the archive
+ * - GIB=1,3,10: data sizes. The machine needs six times as much free space.
+ * - ROUNDS=3: rounds of cp, backup and restore. Defaults to 3 up to 1 GiB, 2 up to 3 GiB, and otherwise 1.
+ * - ARCHIVE_S=60: seconds of writes to archive.
  *
- * What a backup costs clients, and the archive, are measured with the first size alone. The limit that spares
- * the donor, 64 MiB a second, is lifted where the rate of backups is measured, and holds beside clients.
+ * The effect on clients and the replay are measured only at the first size. The 64 MiB/s limit that protects
+ * the donor is lifted when measuring backup speed, but applies when measuring the effect on clients.
  */
 import { done, fail, note, step, table } from "../../testkit/command/terminal";
 import { publishResult, writeResult } from "../../testkit/command/result";
@@ -45,14 +45,14 @@ async function main(): Promise<void> {
     } finally {
       await subject.cluster.close();
     }
-    // A run that is interrupted has published the sizes before.
+    // Publishes after each size, so that an interrupted run keeps its results.
     writeResult({ name: "backup", seed: null, rows: all.flatMap(rowsOf), faults: 0, ...end });
     publishResult("backup");
   }
   tell(all);
 }
 
-/** All three sizes fit into half an hour. */
+/** These defaults let all three sizes finish in half an hour. */
 const roundsOf = (gib: number): number => (gib <= 1 ? 3 : gib <= 3 ? 2 : 1);
 
 function tell(all: readonly BackupFigures[]): void {

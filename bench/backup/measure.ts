@@ -1,4 +1,4 @@
-/** The measurements of `make bench-backup`, one by one on one cluster. */
+/** The measurements of `make bench-backup`, which run in sequence on one cluster. */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -19,11 +19,11 @@ import { watch, type Watched } from "./watched";
 const WRITERS = 8;
 const TRIES = 5;
 const WINDOW = { warmMs: 500, ms: 5_000 };
-/** Windows without a backup: half of them before it, half behind. */
+/** The number of measurement windows without a backup: half before it and half after it. */
 const ALONE = 6;
 /**
- * Windows beside backups, and how many of these there are at most: a busy machine may have none that is whole
- * beside one.
+ * The number of windows to measure during backups, and the maximum number of backups to run. On a busy
+ * machine, a backup may finish before any window does.
  */
 const BESIDE = { windows: 8, backups: 3 };
 const ARCHIVED_MS = 300_000;
@@ -60,7 +60,7 @@ const phases = ({ phasesMs }: Watched): string =>
 
 const run = promisify(execFile);
 
-/** Of what was restored, since nobody writes there; until it is on disk. @returns bytes a second */
+/** Copies the restored data, which nothing writes to, and flushes it to disk. Returns bytes per second. */
 async function cp({ volume, cluster }: Subject): Promise<number> {
   const copy = join(cluster.directory, "copy");
   const from = performance.now();
@@ -72,7 +72,7 @@ async function cp({ volume, cluster }: Subject): Promise<number> {
   return (1_000 * Number(stdout.split("\t")[0])) / ms;
 }
 
-/** The disk has no room for all rounds. */
+/** The disk is too small to keep the data of every round. */
 async function forget({ volume, store }: Subject): Promise<void> {
   await rm(volume, { recursive: true, force: true });
   await rm(store.path, { recursive: true, force: true });
@@ -95,14 +95,14 @@ export async function compareWrites(subject: Subject): Promise<Pick<BackupFigure
 }
 
 /**
- * Commits a second in so many windows that are whole beside this backup. Writers without a pause may leave it
- * little of two processors: what is left of it then is not awaited.
+ * Returns commits per second for up to `windows` windows that fall entirely within one backup. The backup is
+ * then cancelled, because the writers can starve it of CPU on two cores.
  */
 async function besideBackup(subject: Subject, uid: string, windows: number): Promise<number[]> {
   const { job } = subject.backUp(uid);
   let isRunning = true;
   const backup = watch(job).finally(() => (isRunning = false));
-  backup.catch(() => undefined); // Told below.
+  backup.catch(() => undefined); // The error is rethrown below.
   const found: number[] = [];
   while (isRunning && found.length < windows) {
     const perSecond = await commits(subject);
@@ -115,8 +115,8 @@ async function besideBackup(subject: Subject, uid: string, windows: number): Pro
 }
 
 /**
- * Commits a second. A machine that is too busy to let all writers in is asked again: a load that is not whole
- * is no figure.
+ * Returns commits per second. Retries if the machine is too busy to connect all writers, because a partial
+ * load would give a misleading result.
  */
 async function commits(subject: Subject, ms = WINDOW.ms): Promise<number> {
   const ca = readFileSync(subject.ca, "utf8");
@@ -130,7 +130,7 @@ async function commits(subject: Subject, ms = WINDOW.ms): Promise<number> {
   }
 }
 
-/** What clients write in so many seconds is archived meanwhile, then applied to a backup from before. */
+/** Archives `seconds` of client writes, then replays them onto an earlier backup. */
 export async function archiveRates(
   subject: Subject,
   seconds: number,
@@ -166,7 +166,7 @@ export async function archiveRates(
 }
 
 /**
- * Rows of the clients that the replica lacks, and whether those that it has differ. Nobody writes them now.
+ * Counts the rows missing from the replica and compares the table checksums. The writers must have stopped.
  */
 export async function isWhole({
   primary,

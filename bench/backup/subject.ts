@@ -1,6 +1,4 @@
-/**
- * Two members and a witness with so much data: real agents and mysqlds on this machine, without Kubernetes.
- */
+/** Runs two instances and a witness with a given amount of data as local processes, without Kubernetes. */
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../agent/mysqld/connect";
@@ -9,11 +7,11 @@ import { backupConfig, restoreConfig, startJob, type Job } from "../../testkit/p
 import { ACCOUNTS, Cluster, connectApp, PORTS, type Instance } from "../../testkit/process/cluster";
 import { waitUntil } from "../../testkit/waits";
 
-/** As a pod of 1 GiB has them; what the agents allow a machine that is as busy as this one gets. */
+/** The memory settings of a 1 GiB pod, with agent timeouts that tolerate a heavily loaded machine. */
 const OPTIONS = {
   config: {
     ...{ innodb_buffer_pool_size: "512M", innodb_redo_log_capacity: "256M" },
-    // The second member's copy is not what is measured.
+    // Cloning the second instance is not part of the measurement.
     clone_max_data_bandwidth: "0",
   },
   timing: { heartbeatMs: 500, electionTimeoutMs: 8_000 },
@@ -21,14 +19,14 @@ const OPTIONS = {
 };
 const NET = 90;
 const START_MS = 900_000;
-/** To copy a GiB to the second member, on a slow disk. */
+/** Allows for cloning the second instance on a slow disk. */
 const COPY_MS_PER_GIB = 300_000;
 
-/** More than any disk. The default is 64 MiB a second, which would be all that is measured. */
+/** Faster than any disk. Otherwise the benchmark would only measure the default limit of 64 MiB/s. */
 const UNLIMITED = 16 * 2 ** 30;
 
 const ROWS = 20_000;
-/** A row of 1,000 bytes that hold 500: what is compressed becomes half as large. */
+/** Each row holds 500 random bytes as 1,000 hexadecimal digits, so it compresses to half its size. */
 const FILL = `INSERT INTO app.filler (bytes) WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${ROWS}) SELECT HEX(RANDOM_BYTES(500)) FROM n`;
 
 export class Subject {
@@ -63,12 +61,12 @@ export class Subject {
     return { kind: "directory", path: join(this.cluster.directory, "store") };
   }
 
-  /** Where a restore puts its data. */
+  /** The target directory of restores. */
   get volume(): string {
     return join(this.cluster.directory, "volume");
   }
 
-  /** A backup from the replica. `uid`: eight digits. `unlimited`: the donor need not be spared. */
+  /** Starts a backup from the replica. `uid` has eight digits, and `unlimited` lifts the rate limit. */
   backUp(uid: string, { unlimited = false } = {}): { readonly job: Job; readonly path: string } {
     mkdirSync(this.store.path, { recursive: true });
     const limit = unlimited ? { bytesPerSecond: UNLIMITED } : {};
@@ -76,7 +74,7 @@ export class Subject {
     return { job: startJob(this.cluster.directory, "backup", config), path: config.path };
   }
 
-  /** `latest`: with all that was archived since. */
+  /** Starts a restore. With `latest`, it also replays all archived binary logs. */
   restore(path: string, { latest = false } = {}): Job {
     const to = latest ? { to: { latest } } : {};
     const config = restoreConfig(this.cluster, { store: this.store, path, data: this.volume, ...to });
@@ -93,7 +91,8 @@ export class Subject {
 }
 
 /**
- * Without the binary log and the redo log, which would be as large; the second member then copies the data.
+ * Loads data with the binary log and redo log disabled, since each would be as large as the data. The second
+ * instance receives the data by cloning.
  */
 async function fill(primary: Instance, gib: number): Promise<void> {
   const { username: user, password } = ACCOUNTS.system;

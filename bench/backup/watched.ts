@@ -1,6 +1,4 @@
-/**
- * A Job from its start to its end: how long each phase took, and the memory that it and its mysqld needed.
- */
+/** Measures the duration of each phase of a Job, and the peak memory of the Job and its mysqld. */
 import { readFileSync } from "node:fs";
 import { setPriority } from "node:os";
 import type { JobProgress } from "../../api/wire/jobProgress";
@@ -10,8 +8,8 @@ import { sleep } from "../../testkit/waits";
 
 const LOOK_MS = 200;
 /**
- * Its pod asks for a fifth of a member's CPU, and so gets a fifth as much where both want all: 7 below
- * mysqld's own nice 5.
+ * A Job's pod requests a fifth of a member's CPU, so it gets a fifth as much under contention. Adding 7 to
+ * mysqld's nice value of 5 has the same effect.
  */
 const PRIORITY = 12;
 
@@ -20,13 +18,13 @@ type Phase = JobProgress["phase"];
 export interface Watched {
   readonly result: Extract<JobResult, { path: string }>;
   readonly ms: number;
-  /** Memory that cannot be taken back, of all its processes together, at most. */
+  /** Peak anonymous (unreclaimable) memory of all the Job's processes. */
   readonly peakBytes: number;
-  /** A Job tells its phase every two seconds. */
+  /** Accurate to two seconds, which is how often a Job reports its phase. */
   readonly phasesMs: Readonly<Partial<Record<Phase, number>>>;
 }
 
-/** @throws Error with the Job's own reason when it fails */
+/** Profiles the Job until it exits. Throws with the Job's error if it fails. */
 export async function watch(job: Job): Promise<Watched> {
   const { pid } = job.child;
   if (pid === undefined) throw new Error("the Job did not start");
@@ -51,7 +49,6 @@ function lengths(begins: readonly (readonly [Phase, number])[], end: number): Wa
   return Object.fromEntries(begins.map(([phase, at], n) => [phase, (begins[n + 1]?.[1] ?? end) - at]));
 }
 
-/** The process and all that come of it. */
 function familyOf(pid: number): readonly number[] {
   const children = read(`/proc/${pid}/task/${pid}/children`).split(" ").map(Number);
   return [pid, ...children.filter((child) => child > 0).flatMap(familyOf)];
@@ -66,6 +63,6 @@ function read(file: string): string {
   try {
     return readFileSync(file, "utf8");
   } catch {
-    return ""; // The process has ended.
+    return ""; // The process has exited.
   }
 }

@@ -6,7 +6,7 @@ const row = (name: string, value: number): Row => {
   return { row: name, unit: "1/s", n: 1, p50: value, p95: value, p99: value, max: value };
 };
 
-test("as many times as much as there are more clusters is 1", () => {
+test("the growth ratio is 1 when a result scales linearly with the number of clusters", () => {
   const rows = [
     row("CPU/10", 2),
     row("CPU/100", 20),

@@ -1,10 +1,9 @@
-/** How figures grow with the number of clusters. Pure. */
+/** Computes how the results scale with the number of clusters. */
 import type { Row } from "../../testkit/command/result";
 
 /**
- * For each figure and each step to a larger size: how many times as much, divided by how many times as many
- * clusters. 1 = linear; less = it grows slower than the clusters do. Rows where the smaller one is 0 have no
- * ratio.
+ * Divides each result's growth factor between consecutive sizes by the growth factor of the cluster count. A
+ * ratio of 1 is linear, and less is sublinear. Results that are 0 at the smaller size are omitted.
  */
 export function growth(rows: readonly Row[], sizes: readonly number[]): Row[] {
   const found = new Map(rows.map((one) => [one.row, one]));

@@ -1,8 +1,8 @@
 /**
- * `make bench-controller`: what one controller costs and how fast it acts with SIZES=10,100,1000 clusters of
- * three instances on a real API server, their pods faked (testkit/apiserver/fakeKubelet.ts). MINUTES=1 of
- * rest at each size, CHANGES=100 changes, SEED chooses the clusters that change. out/controller.json,
- * docs/figures/controller.json.
+ * `make bench-controller`: measures the resource usage and latency of one controller with SIZES=10,100,1000
+ * three-instance clusters, using a real API server and fake pods (testkit/apiserver/fakeKubelet.ts). Each
+ * size has MINUTES=1 of idle time and CHANGES=100 changes, and SEED selects the clusters to change. Writes
+ * out/controller.json and docs/figures/controller.json.
  */
 import { publishResult, writeResult, type Row } from "../../testkit/command/result";
 import { setting } from "../../testkit/command/setting";

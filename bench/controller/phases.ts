@@ -1,4 +1,4 @@
-/** The measurements at each size; the names of their rows end with the size. */
+/** The measurements taken for each cluster count. Each row name ends with that count. */
 import { Agent, request } from "node:https";
 import { KubeConfig } from "@kubernetes/client-node";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -17,7 +17,7 @@ import {
 
 export interface Size {
   readonly size: number;
-  /** Of the steady state, ms. */
+  /** The duration of the idle measurement. */
   readonly quietMs: number;
   readonly changes: number;
 }
@@ -29,7 +29,7 @@ function refOf(index: number) {
   return { apiVersion: API_VERSION, kind: "MySQLCluster", name, namespace };
 }
 
-/** Runs `work` for every index below `count`, so many at a time. */
+/** Runs `work` for every index below `count`, with at most `parallel` calls at a time. */
 async function each(count: number, parallel: number, work: (index: number) => Promise<void>): Promise<void> {
   let next = 0;
   const worker = async (): Promise<void> => {
@@ -38,7 +38,7 @@ async function each(count: number, parallel: number, work: (index: number) => Pr
   await Promise.all(Array.from({ length: parallel }, worker));
 }
 
-/** All clusters are applied, eight at a time, until all are Ready. */
+/** Creates the clusters, eight at a time, and waits until all are Ready. */
 export async function create(installation: TestInstallation, { size }: Size): Promise<Row[]> {
   const before = installation.costs();
   await each(size, 8, async (index) => void (await installation.kube.create(clusterOf(index))));
@@ -55,9 +55,8 @@ export async function create(installation: TestInstallation, { size }: Size): Pr
   ];
 }
 
-/** Nothing happens: what the controller costs then. */
 export async function steady(installation: TestInstallation, { size, quietMs }: Size): Promise<Row[]> {
-  await sleep(35_000); // One sweep after the last change.
+  await sleep(35_000); // Waits for one periodic reconcile after the last change.
   const before = installation.costs();
   const memory: number[] = [];
   for (const endMs = Date.now() + quietMs; Date.now() < endMs; await sleep(1_000))
@@ -96,8 +95,8 @@ function tellCalls(calls: ReturnType<TestInstallation["calls"]>): void {
 }
 
 /**
- * A member's timing is changed in one cluster after the other, five a second: until its first agent hears of
- * it.
+ * Changes the election timeout of five clusters per second, and measures how long each change takes to reach
+ * the first agent.
  */
 export async function change(
   installation: TestInstallation,
@@ -133,7 +132,10 @@ export async function change(
   return row(`from a change to its first effect/${size}`, "ms", took);
 }
 
-/** An option is changed in one cluster, then in a tenth of all at once: until the last of them is Ready. */
+/**
+ * Times a MySQL option change until Ready: first in one cluster, then in a tenth of the clusters
+ * concurrently.
+ */
 export async function together(installation: TestInstallation, { size }: Size): Promise<Row[]> {
   const alone: number[] = [];
   for (let round = 0; round < 5; round++) alone.push(await changeAll(installation, 1, 200 + round));
@@ -146,12 +148,12 @@ export async function together(installation: TestInstallation, { size }: Size): 
   ];
 }
 
-/** @returns the seconds that it took */
+/** Changes max_connections in `count` clusters and returns the seconds until all are Ready. */
 async function changeAll({ kube }: TestInstallation, count: number, connections: number): Promise<number> {
   const from = Date.now();
   const patch = { spec: { config: { max_connections: connections } } };
   await each(count, 8, async (index) => void (await kube.patch(refOf(index), patch)));
-  // One after the other: a list of all would cost the API server more than the changes do.
+  // Polls each cluster separately, because listing them would load the API server more than the changes do.
   for (let index = 0; index < count; index++)
     await waitFor(`${keyOf(index)} has its change`, { deadlineMs: 180_000, everyMs: 25 }, async () => {
       const cluster = await kube.get<MySQLCluster>(refOf(index));
@@ -160,7 +162,7 @@ async function changeAll({ kube }: TestInstallation, count: number, connections:
   return (Date.now() - from) / 1000;
 }
 
-/** Dry-run creations through mutation and validation, by so many clients at a time. */
+/** Sends dry-run creations from `clients` concurrent clients through the mutating and validating webhooks. */
 export async function admission(
   installation: TestInstallation,
   { size }: Size,
@@ -211,7 +213,7 @@ function post(url: URL, agent: Agent, body: string): Promise<number> {
   });
 }
 
-/** SIGKILL to the controller; every tenth cluster is changed while it is away. */
+/** Kills the controller, changes a tenth of the clusters while it is down, and times its recovery. */
 export async function restart(installation: TestInstallation, { size }: Size): Promise<Row[]> {
   await installation.module.controller?.stop("SIGKILL");
   const changed = Math.max(1, Math.floor(size / 10));

@@ -11,13 +11,13 @@ calls_total_more{verb="GET"} 50
 other 7
 `;
 
-test("a counter's samples are summed by their labels", () => {
+test("sums the samples of a counter whose labels match", () => {
   expect(sumSamples(TEXT, "calls_total", ({ verb }) => verb !== "WATCH")).toBe(5.5);
   expect(sumSamples(TEXT, "other", () => true)).toBe(7);
   expect(sumSamples(TEXT, "absent", () => true)).toBe(0);
 });
 
-test("in each round every contestant runs once with each number of writers, another first each time", () => {
+test("a round runs every setup once per writer count, and rotates which setup goes first", () => {
   expect(order(["a", "b", "c"], [1, 8], 1)).toEqual([
     ["b", 1],
     ["c", 1],
@@ -28,7 +28,7 @@ test("in each round every contestant runs once with each number of writers, anot
   ]);
 });
 
-test("nobody always comes after the same one, whose leftovers he would pay for", () => {
+test("each setup follows every other setup once, which balances carry-over effects", () => {
   const pairs = [0, 1, 2, 3].flatMap((round) => {
     const turns = order(["a", "b", "c", "d"], [8], round).map(([who]) => who);
     return turns.slice(1).map((who, at) => `${turns[at]}${who}`);
@@ -36,7 +36,7 @@ test("nobody always comes after the same one, whose leftovers he would pay for",
   expect(pairs.sort().join(" ")).toBe("ab ac ad ba bc bd ca cb cd da db dc");
 });
 
-test("ratios compare within a round", () => {
+test("throughput ratios compare samples from the same round", () => {
   const sample = (who: string, round: number, perSecond: number): Sample => ({
     who,
     writers: 8,

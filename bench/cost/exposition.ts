@@ -1,8 +1,8 @@
-/** Prometheus' text format, as far as a sum of counters needs it. Pure. */
+/** Parses enough of the Prometheus text format to sum counters. */
 
 type Labels = Readonly<Record<string, string>>;
 
-/** The sum of a metric's samples whose labels are wanted. */
+/** Sums the samples of a metric whose labels match the predicate. */
 export function sumSamples(text: string, metric: string, wanted: (labels: Labels) => boolean): number {
   let sum = 0;
   for (const line of text.split("\n")) {

@@ -1,4 +1,4 @@
-/** What an idle cluster costs: CPU and memory of its agents, their messages, the API server's calls. */
+/** Measures an idle cluster's CPU and memory usage, heartbeats and API server calls. */
 import { HEALTH_PORT } from "../../api/wire/agent";
 import { kubectl } from "../../sandbox/kube";
 import { row, type Row } from "../../testkit/command/result";
@@ -10,21 +10,19 @@ import { sumSamples } from "./exposition";
 
 const MIB = 1024 ** 2;
 
-/**
- * Calls that a watching cluster makes anyway are in the figure without it; what we cost is the difference.
- */
+/** Includes Kubernetes' own calls. Subtract the rate without a MySQL cluster to get that cluster's share. */
 export interface Calls {
-  /** Per second, of writes and reads; watches are long and not counted. */
+  /** Reads and writes per second, excluding watches. */
   readonly perSecond: number;
 }
 
-/** Calls to the API server per second over `ms`. Long-running ones (WATCH, CONNECT) end only now and then. */
+/** Measures the call rate over `ms`. WATCH and CONNECT requests are excluded because they rarely complete. */
 export async function apiCalls(ms: number): Promise<Calls> {
   const before = await countCalls();
   const from = Date.now();
   await sleep(ms);
   const calls = (await countCalls()) - before;
-  // The reading of the metrics itself is one of them.
+  // Subtracts the request that read the metrics.
   return { perSecond: Math.max(0, calls - 1) / ((Date.now() - from) / 1000) };
 }
 
@@ -33,9 +31,7 @@ async function countCalls(): Promise<number> {
   return sumSamples(text, "apiserver_request_total", ({ verb }) => verb !== "WATCH" && verb !== "CONNECT");
 }
 
-/**
- * Heartbeats sent by all agents per second, and what their processes use, over `ms` in which nobody writes.
- */
+/** Measures the agents' heartbeat rate and each process's resource usage over `ms` without writes. */
 export async function idleRows(namespace: string, pods: readonly PodView[], ms: number): Promise<Row[]> {
   const read = (): Promise<Awaited<ReturnType<typeof podUsage>>[]> =>
     Promise.all(pods.map(({ name }) => podUsage(`${namespace}/${name}`)));

@@ -1,7 +1,7 @@
 /**
- * Writers in a closed loop, and the latency of each of their commits. A process of its own in the control
- * plane's namespace: `echo ORDER | tsx bench/cost/load.ts`; each further line of its input is another order;
- * each answer a line of JSON. Rows of 100 bytes, a statement a transaction, no pause.
+ * Runs closed-loop writers and measures commit latency. Each transaction inserts one 100-byte row, with no
+ * pause. Runs as a separate process in the control plane's network namespace: `echo REQUEST | tsx
+ * bench/cost/load.ts`. Each input line is a JSON request, and each output line a JSON result.
  */
 import { createInterface } from "node:readline";
 import { performance } from "node:perf_hooks";
@@ -14,10 +14,10 @@ export interface LoadOrder {
   readonly user: string;
   readonly password: string;
   readonly database: string;
-  /** PEM. */
+  /** The CA certificate, in PEM format. */
   readonly ca: string;
   readonly writers: number;
-  /** Not counted: connections, caches. */
+  /** Warm-up time for connections and caches, which is excluded from the result. */
   readonly warmMs: number;
   readonly ms: number;
 }
@@ -25,14 +25,14 @@ export interface LoadOrder {
 export interface LoadAnswer {
   /** Commits per second. */
   readonly perSecond: number;
-  /** Milliseconds. */
+  /** Commit latency in milliseconds. */
   readonly latency: Percentiles;
 }
 
 const TABLE = "porpoise_load";
 const FILL = "x".repeat(80);
 
-/** Runs one order to its end. @throws what any writer met: a load that is not whole is no figure. */
+/** Throws if any writer fails, because a partial load would give a misleading result. */
 export async function load(order: LoadOrder): Promise<LoadAnswer> {
   const { host, port, user, password, database, ca } = order;
   const open = (): Promise<Connection> =>
@@ -53,7 +53,7 @@ export async function load(order: LoadOrder): Promise<LoadAnswer> {
   }
 }
 
-/** Latencies of the commits that began in [from, to). */
+/** Returns the latencies of the commits that started in [from, to). */
 async function write(connection: Connection, from: number, to: number): Promise<number[]> {
   const latencies: number[] = [];
   for (let now = performance.now(); now < to; now = performance.now()) {

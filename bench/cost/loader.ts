@@ -1,4 +1,4 @@
-/** Starts load.ts among the clients, and hands it one order after the other. */
+/** Runs load.ts as a child process and sends it one request at a time. */
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { CONTROL_PLANE } from "../../sandbox/config";
@@ -6,7 +6,7 @@ import { inNamespace } from "../../sandbox/kube";
 import { limit } from "../../testkit/waits";
 import type { LoadAnswer, LoadOrder } from "./load";
 
-/** The client process in the cluster's network; an order in, an answer out. */
+/** The load generator process, which runs in the cluster's network. */
 export class Loader {
   private readonly child = inNamespace(
     CONTROL_PLANE.netns,

@@ -1,8 +1,8 @@
 /**
- * `make bench-cost`: commits per second and their latency with 1, 8 and 32 writers, on Porpoise, on the same
- * mysqld alone, on three with semi-sync and no agents, and on Group Replication, taking turns in one run
- * (ROUNDS=40 of MS=2000 each); then what an idle cluster of Porpoise costs (IDLE_S=60). out/cost.json,
- * docs/figures/cost.json.
+ * `make bench-cost`: measures commit throughput and latency with 1, 8 and 32 writers on four setups:
+ * Porpoise, a standalone mysqld, three semi-synchronous servers without agents, and Group Replication. The
+ * setups are interleaved (ROUNDS=40 of MS=2000 each). It then measures an idle Porpoise cluster (IDLE_S=60).
+ * Writes out/cost.json and docs/figures/cost.json.
  */
 import { MYSQL_PORT } from "../../api/wire/agent";
 import { APP_USER, DATABASE } from "../group/config";
@@ -24,7 +24,7 @@ const WRITERS = [1, 8, 32] as const;
 const NAMES = ["porpoise", "alone", "semi-sync", "group-replication"] as const;
 type Name = (typeof NAMES)[number];
 const WARM_MS = 1_000;
-/** Servers that were made just now are still at work. */
+/** Newly created servers are still doing background work. */
 const FIRST_REST_MS = 10_000;
 
 interface Contest {
@@ -44,7 +44,7 @@ async function main(): Promise<void> {
   try {
     await compare(contest, { rounds, ms }, samples);
     await contest.removeRest();
-    await sleep(10_000); // What was deleted is still being tidied up.
+    await sleep(10_000); // Lets Kubernetes finish cleaning up the deleted objects.
     const pods = await contest.porpoise.pods();
     const idle = await step("idle", () =>
       Promise.all([idleRows("bench-porpoise", pods, idleMs), apiCalls(idleMs)]),
@@ -61,7 +61,7 @@ async function begin(): Promise<Contest> {
   const alone = await step("a mysqld alone", () => makePlain("alone", 1));
   const three = await step("three mysqlds with semi-sync", () => makePlain("semi-sync", 3));
   const group = await step("Group Replication: three members ONLINE", () => Group.make());
-  await group.become("tuned"); // Flow control off: nothing holds its writers back.
+  await group.become("tuned"); // Disables flow control, so that writers are not throttled.
   const { host, password, ca } = group.access;
   const theirs = { host, password, ca, user: APP_USER, database: DATABASE };
   return {
@@ -106,7 +106,7 @@ async function compare(
   }
 }
 
-/** Per contestant and number of writers: each round gives one throughput and one latency of each kind. */
+/** Summarises the rounds for each setup and writer count. */
 function figures(samples: readonly Sample[]): Row[] {
   return WRITERS.flatMap((writers) => {
     const words = `${writers} writer${writers === 1 ? "" : "s"}`;

@@ -1,6 +1,6 @@
 /**
- * The same mysqld without an agent. Alone, the difference to it is what safety costs; with two
- * semi-synchronous replicas, what the agents cost.
+ * Runs the same mysqld without agents. A standalone server is the baseline for the cost of replication, and a
+ * server with two semi-synchronous replicas is the baseline for the cost of the agents.
  */
 import { randomBytes } from "node:crypto";
 import { kube, serviceIp } from "../../testkit/cluster/read";
@@ -23,7 +23,9 @@ import type { Target } from "../trials/subject";
 import { waitFor } from "../../testkit/waits";
 
 const MADE = { deadlineMs: 180_000, everyMs: 250 };
-/** So that all contestants fit the nodes. They take turns, so their shares of a node decide nothing. */
+/**
+ * Small enough for all setups to fit on the nodes. Only one is loaded at a time, so CPU shares do not matter.
+ */
 const CPU = "100m";
 const STATEMENT_MS = 30_000;
 
@@ -32,7 +34,7 @@ export interface Plain {
   remove(): Promise<void>;
 }
 
-/** Makes them from nothing; 10 s each. */
+/** Creates the servers from scratch, which takes about 10 s each. */
 export async function makePlain(name: string, members: number): Promise<Plain> {
   const ref: GroupRef = { namespace: `bench-${name}`, name, members, cpu: CPU };
   await deleteNamespace(ref.namespace);

@@ -1,20 +1,20 @@
-/** The order of a comparison and what is made of it. Pure. */
+/** Schedules the rounds of a throughput comparison and computes its ratios. */
 
 export interface Sample {
   readonly who: string;
   readonly writers: number;
   readonly round: number;
   readonly perSecond: number;
-  /** Commit latency, ms. */
+  /** Commit latency in milliseconds. */
   readonly p50: number;
   readonly p99: number;
-  /** From the end of the load until the cores were seen at rest. */
+  /** Time from the end of the load until the CPU was idle. */
   readonly restMs: number;
 }
 
 /**
- * One round: for each number of writers every contestant, next to each other. In as many rounds as there are
- * contestants each is first once and, if their number is even, comes once after each other (a Williams
+ * Orders one round: for each writer count, all setups run consecutively. Over as many rounds as there are
+ * setups, each goes first once and, if their number is even, follows every other setup once (a Williams
  * design).
  */
 export function order<Who>(
@@ -30,7 +30,7 @@ export function order<Who>(
   return writers.flatMap((count) => turned.map((who): [Who, number] => [who, count]));
 }
 
-/** Throughput of one over that of another in the same round: what else the machine does falls on both. */
+/** Compares two setups within each round, so that background load affects both equally. */
 export function ratios(samples: readonly Sample[], who: string, to: string, writers: number): number[] {
   const at = (name: string, round: number): number | undefined =>
     samples.find((one) => one.who === name && one.writers === writers && one.round === round)?.perSecond;

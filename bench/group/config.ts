@@ -1,20 +1,20 @@
-/** A plain mysqld in a pod, and three of them as Group Replication: their files as text. Pure. */
+/** Generates the configuration, SQL and start script of the baseline servers, which run without Porpoise. */
 
-/** The name of a plain set of pods, by which its members find each other. */
+/** Identifies the StatefulSet of a baseline. Its members find each other by this name. */
 export interface GroupRef {
   readonly namespace: string;
   readonly name: string;
   readonly members: number;
-  /** The request of each; default: that of Porpoise's pods. */
+  /** The CPU request of each pod. Defaults to that of Porpoise's pods. */
   readonly cpu?: string;
 }
 
 export const PORT = 3306;
 export const DATABASE = "app";
 export const APP_USER = "app";
-/** The measurement's own account: asks the members, sets what differs, rejoins. */
+/** The benchmark uses this account to query members, change their settings and rejoin them. */
 export const ADMIN_USER = "bench";
-/** Without a password, so that no key exchange is in the way; only inside the sandbox. */
+/** This account has no password, which avoids a key exchange. It exists only in the sandbox. */
 export const REPL_USER = "repl";
 
 export const memberName = ({ name }: GroupRef, ordinal: number): string => `${name}-${ordinal}`;
@@ -23,7 +23,9 @@ export const hostOf = ({ name, namespace }: GroupRef, member: string): string =>
 
 type Settings = Readonly<Record<string, string>>;
 
-/** As the agent has them (agent/mysqld/config.ts), with the memory of a default MySQLCluster (1 GiB). */
+/**
+ * Matches the agent's settings (agent/mysqld/config.ts) for a MySQLCluster with the default 1 GiB of memory.
+ */
 const COMMON: Settings = {
   datadir: "/data/mysql",
   socket: "/run/mysqld/mysqld.sock",
@@ -49,22 +51,22 @@ const COMMON: Settings = {
   ssl_key: "/secret/tls.key",
 };
 
-/** my.cnf of mysqlds that are no group. */
+/** Returns my.cnf for servers without Group Replication. */
 export const plainConfig = ({ members }: GroupRef): string =>
   myCnf({ ...COMMON, ...(members > 1 && { plugin_load_add: "semisync_source.so;semisync_replica.so" }) });
 
-/** A semi-synchronous replica as the agent has its own: over TLS, and without flushing each commit. */
+/** Configures a semi-synchronous replica as the agent does: with TLS, and without flushing each commit. */
 export const replicaSql = (source: string): string[] => [
   "SET GLOBAL sync_binlog=0, innodb_flush_log_at_trx_commit=2, rpl_semi_sync_replica_enabled=ON",
   `CHANGE REPLICATION SOURCE TO SOURCE_HOST='${source}', SOURCE_USER='${REPL_USER}', SOURCE_AUTO_POSITION=1, SOURCE_SSL=1`,
   "START REPLICA",
 ];
 
-/** It never goes on without an acknowledgement. */
+/** The long timeout prevents a fallback to asynchronous replication. */
 export const SOURCE_SQL =
   "SET GLOBAL rpl_semi_sync_source_timeout=4000000000, rpl_semi_sync_source_enabled=ON";
 
-/** my.cnf of a member; a member that starts takes no writes before the group says so. */
+/** Returns my.cnf for a group member, which stays read-only until the group elects it. */
 export function groupConfig(ref: GroupRef, groupName: string): string {
   const ordinals = Array.from({ length: ref.members }, (_, i) => i);
   const seeds = ordinals.map((i) => `${hostOf(ref, memberName(ref, i))}:${PORT}`).join(",");
@@ -89,16 +91,16 @@ export function groupConfig(ref: GroupRef, groupName: string): string {
 const myCnf = (settings: Settings): string =>
   ["[mysqld]", ...Object.entries(settings).map(([key, value]) => `${key}=${value}`), ""].join("\n");
 
-/** What differs between the two peers, set in a running group (all of them take effect at once). */
+/** The settings that distinguish the two baselines. All take effect immediately in a running group. */
 export const FLAVOURS = {
-  /** The quickest failover (mysql.md, Group Replication). */
+  /** Tuned for the fastest failover (mysql.md, Group Replication). */
   tuned: {
     group_replication_member_expel_timeout: 0,
     group_replication_unreachable_majority_timeout: 10,
     group_replication_autorejoin_tries: 0,
     group_replication_flow_control_mode: "'DISABLED'",
   },
-  /** MySQL 9.7's own values. */
+  /** The defaults of MySQL 9.7. */
   default: {
     group_replication_member_expel_timeout: 5,
     group_replication_unreachable_majority_timeout: 0,
@@ -108,9 +110,7 @@ export const FLAVOURS = {
 } as const;
 export type Flavour = keyof typeof FLAVOURS;
 
-/**
- * The accounts, made in each data directory by itself, so that no member has a transaction the others lack.
- */
+/** Creates the accounts separately in each data directory, so that no member has errant transactions. */
 export function initSql(adminPassword: string): string {
   const grants = "REPLICATION SLAVE, CONNECTION_ADMIN, BACKUP_ADMIN, GROUP_REPLICATION_STREAM";
   return [
@@ -122,7 +122,7 @@ export function initSql(adminPassword: string): string {
   ].join("\n");
 }
 
-/** What the application finds; through the group, once it stands. */
+/** Creates the application's database and account. Runs on the primary once replication is set up. */
 export const appSql = (password: string): string[] => [
   `CREATE DATABASE IF NOT EXISTS ${DATABASE}`,
   `CREATE USER IF NOT EXISTS ${APP_USER}@'%' IDENTIFIED BY '${password}'`,
@@ -130,8 +130,8 @@ export const appSql = (password: string): string[] => [
 ];
 
 /**
- * The container's command. A dead mysqld is started again at once, without kubelet's growing pauses: what the
- * agent's supervisor does for ours, given to the peers as well.
+ * Returns the container's command. For a fair comparison it restarts mysqld immediately, as Porpoise's
+ * supervisor does, instead of waiting for the kubelet's restart backoff.
  */
 export function startScript(ref: GroupRef, { group }: { readonly group: boolean }): string {
   const host = `$HOSTNAME.${ref.name}.${ref.namespace}.svc.cluster.local`;

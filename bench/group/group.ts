@@ -1,4 +1,4 @@
-/** A group of three mysqlds, with the work that Group Replication leaves to its administrator. */
+/** Runs a three-member group and performs the tasks that Group Replication leaves to an administrator. */
 import { randomBytes, randomUUID } from "node:crypto";
 import { issue, makeAuthority } from "../../capabilities/cluster/certificates";
 import { kube, serviceIp } from "../../testkit/cluster/read";
@@ -12,7 +12,7 @@ import { groupTrouble, mayJoin, primaryBy, primaryIn, stateOf, type Report } fro
 
 export const REF: config.GroupRef = { namespace: "bench-group", name: "gr", members: 3 };
 const MADE_MS = 180_000;
-/** A planned change of primary takes 0.3 s: a look every 10 ms adds little to it and costs little. */
+/** A switchover takes 0.3 s, so polling every 10 ms adds little delay, and it uses little CPU. */
 const LOOK_MS = 10;
 
 const VIEW = `SELECT member_id AS id, SUBSTRING_INDEX(member_host, '.', 1) AS name, member_state AS state,
@@ -21,7 +21,7 @@ const VIEW = `SELECT member_id AS id, SUBSTRING_INDEX(member_host, '.', 1) AS na
 
 export interface Publication {
   readonly primary: string;
-  /** A member reported it; epoch, ms. */
+  /** When a member reported this primary, in epoch milliseconds. */
   readonly reportedAt: number;
 }
 
@@ -36,7 +36,7 @@ export class Group {
     readonly access: { readonly host: string; readonly password: string; readonly ca: string },
   ) {}
 
-  /** Creates pods, group and the application's account in about 30 s. */
+  /** Creates the pods, the group and the application account in about 30 s. */
   static async make(): Promise<Group> {
     await deleteNamespace(REF.namespace);
     await ensureNamespace(REF.namespace);
@@ -64,7 +64,7 @@ export class Group {
     await deleteNamespace(REF.namespace);
   }
 
-  /** Bootstraps the first, joins the others. */
+  /** Bootstraps the group on the first member and joins the others. */
   private async form(): Promise<void> {
     const [first] = this.members;
     if (!first) throw new Error("a group without members");
@@ -80,10 +80,7 @@ export class Group {
     await this.awaitWhole(MADE_MS);
   }
 
-  /**
-   * Waits until all are ONLINE, and repairs the group where that needs an administrator. @returns the
-   * primary.
-   */
+  /** Waits until all members are ONLINE, rejoining them if necessary, and returns the primary's name. */
   async awaitWhole(deadlineMs: number): Promise<string> {
     return waitFor("three members ONLINE", { deadlineMs, everyMs: 50 }, async () => {
       await this.relocate();
@@ -99,7 +96,7 @@ export class Group {
     });
   }
 
-  /** Sets what differs between the peers, on all. */
+  /** Applies the profile's settings to every member. */
   async become(flavour: config.Flavour): Promise<void> {
     const settings = Object.entries(config.FLAVOURS[flavour]).map(([key, value]) => `${key} = ${value}`);
     for (const member of this.members) await member.query(`SET GLOBAL ${settings.join(", GLOBAL ")}`);
@@ -119,7 +116,7 @@ export class Group {
     return Promise.all(this.members.map((member) => this.report(member)));
   }
 
-  /** Undefined: it does not answer. */
+  /** Returns undefined if the member does not respond. */
   async report(member: Member): Promise<Report | undefined> {
     try {
       const rows = await member.query(VIEW, 500);
@@ -135,14 +132,14 @@ export class Group {
     }
   }
 
-  /** Takes the new addresses of recreated pods. */
+  /** Picks up the new addresses of recreated pods. */
   async relocate(): Promise<Pod[]> {
     const pods = await this.pods();
     for (const { name, ip, deleting } of pods) if (ip !== "" && !deleting) this.member(name).moveTo(ip);
     return pods;
   }
 
-  /** As an administrator: members that left the group join again, and those in offline mode are opened. */
+  /** Rejoins members that left the group and turns off offline_mode, as an administrator would. */
   async repair(reports: readonly (Report | undefined)[]): Promise<void> {
     await Promise.all(
       this.members.map(async (member, i) => {
@@ -157,7 +154,7 @@ export class Group {
     );
   }
 
-  /** From here on the Service follows the group. */
+  /** Starts keeping the Service pointed at the group's primary. */
   watch(): void {
     if (this.watching) return;
     this.watching = true;
@@ -168,13 +165,13 @@ export class Group {
     this.watching = false;
   }
 
-  /** When a member first reported this primary after a moment. */
+  /** Finds the first report of this primary at or after `since`. */
   reportOf(primary: string, since: number): Publication | undefined {
     return this.publications.find((one) => one.primary === primary && one.reportedAt >= since);
   }
 
   private async follow(member: Member): Promise<void> {
-    // A session of its own, since it may hang.
+    // Uses a separate session because the query may hang.
     const own = new Member(member.name, member.address, this.access);
     while (this.watching) {
       own.moveTo(member.address);
@@ -220,7 +217,9 @@ async function awaitMysqld(member: Member): Promise<void> {
   });
 }
 
-/** One certificate for all, of an authority of its own: the clients check it as they check ours. */
+/**
+ * Issues one certificate for all members from a new CA, so that clients verify it as they do with Porpoise.
+ */
 export async function certificates(): Promise<{ tls: Record<string, string>; ca: string }> {
   const notBefore = new Date(Date.now() - 3600_000);
   const notAfter = new Date(Date.now() + 30 * 24 * 3600_000);
