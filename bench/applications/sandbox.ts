@@ -38,7 +38,7 @@ export async function sandbox(): Promise<Target> {
   await install(step);
   await applyExample(REF.namespace);
   const whole = async (): Promise<void> => void (await awaitHealthy(REF, { deadlineMs: 180_000 }));
-  await step("cluster shop whole", whole);
+  await step("waiting for cluster shop to become healthy", whole);
   const grants = [{ scope: "app.*", preset: "owner" }];
   await applyManifests([declared("MySQLUser", USER, { grants })]);
   await wait(`mysqluser/${USER}`, "condition=Ready", "60s");

@@ -22,13 +22,13 @@ const sizes = (process.env["GIB"] || "1").split(",").map(Number);
 
 async function main(): Promise<void> {
   if (sizes.some((gib) => !(gib > 0)))
-    throw new Error(`GIB must be numbers above 0; got ${process.env["GIB"]}`);
+    throw new Error(`GIB must be a comma-separated list of positive numbers; got ${process.env["GIB"]}`);
   const archiveS = setting("ARCHIVE_S", 60);
   await installMysqlPackage();
   const all: BackupFigures[] = [];
   const end = { lost: 0, divergent: 0, falseFailovers: 0 };
   for (const gib of sizes) {
-    const subject = await step(`two members with ${gib} GiB`, () => Subject.make(gib));
+    const subject = await step(`creating two instances with ${gib} GiB of data`, () => Subject.make(gib));
     try {
       const term = (await subject.primary.status()).term;
       const copies = await compareCopies(subject, setting("ROUNDS", roundsOf(gib)));
@@ -37,7 +37,9 @@ async function main(): Promise<void> {
       const archive = isFirst ? await archiveRates(subject, archiveS) : { written: [], applied: [] };
       all.push({ gib, ...copies, ...writes, ...archive });
       if (isFirst) {
-        const { lost, divergent } = await step("both members compared", () => isWhole(subject));
+        const { lost, divergent } = await step("comparing the data of both instances", () =>
+          isWhole(subject),
+        );
         end.lost += lost;
         end.divergent += divergent;
       }
@@ -68,4 +70,4 @@ function tell(all: readonly BackupFigures[]): void {
   done(`${measured.filter(Boolean).length} of ${measured.length} goals reached; docs/figures/backup.json`);
 }
 
-main().catch((error: unknown) => fail(error, ["look at:  out/, and the Jobs' own words above"]));
+main().catch((error: unknown) => fail(error, ["Check out/ and the Job output above."]));

@@ -84,12 +84,12 @@ export async function compareWrites(subject: Subject): Promise<Pick<BackupFigure
   const quiet = async (): Promise<void> => {
     for (let n = 0; n < ALONE / 2; n += 1) alone.push(await commits(subject));
   };
-  await step("writes alone", quiet);
-  await step("writes beside a backup", async () => {
+  await step("measuring writes before the backup", quiet);
+  await step("measuring writes during a backup", async () => {
     for (let n = 1; n <= BESIDE.backups && beside.length < BESIDE.windows; n += 1)
       beside.push(...(await besideBackup(subject, `2000000${n}`, BESIDE.windows - beside.length)));
   });
-  await step("writes alone again", quiet);
+  await step("measuring writes after the backup", quiet);
   await forget(subject);
   return { alone, beside };
 }
@@ -125,7 +125,7 @@ async function commits(subject: Subject, ms = WINDOW.ms): Promise<number> {
       return (await load({ ...target(subject), ca, writers: WRITERS, ...WINDOW, ms })).perSecond;
     } catch (error) {
       if (tries === TRIES) throw error;
-      note(`${errorText(error)}: once more`);
+      note(`${errorText(error)}; retrying`);
     }
   }
 }
@@ -137,7 +137,7 @@ export async function archiveRates(
 ): Promise<Pick<BackupFigures, "written" | "applied">> {
   const { cluster, primary } = subject;
   const { job, path } = subject.backUp("30000001");
-  const base = await step("a backup for the archive", () => watch(job));
+  const base = await step("taking the base backup", () => watch(job));
   const archive = Archive.start({
     ...{ directory: join(cluster.directory, "archive"), home: cluster.directory, tls: subject.certificates },
     ...{ clusterId: cluster.intent.clusterId, password: ACCOUNTS.system.password, intervalMs: 5_000 },
@@ -145,18 +145,23 @@ export async function archiveRates(
     port: PORTS.mysql,
   });
   try {
-    const written = await step("writes into the archive", () => commits(subject, 1_000 * seconds));
+    const written = await step("writing while binary logs are archived", () =>
+      commits(subject, 1_000 * seconds),
+    );
     const wanted = parseGtidSet(await executed(primary));
     const isArchived = (): boolean => containsGtid(parseGtidSet(archive.reached?.gtids ?? ""), wanted);
-    await step("all is archived", () => waitUntil("the archive", isArchived, ARCHIVED_MS));
+    await step("archiving the remaining transactions", () =>
+      waitUntil("the archive to catch up", isArchived, ARCHIVED_MS),
+    );
     await archive.stop();
     const all = archive.pieces.map(({ gtids }) => parseGtidSet(gtids)).reduce(unionGtid, EMPTY);
     const count = countGtid(subtractGtid(all, parseGtidSet(base.result.gtids ?? "")));
-    const restore = await step("restored to the latest", () =>
+    const restore = await step("restoring to the latest transaction", () =>
       watch(subject.restore(path, { latest: true })),
     );
     const { replaying } = restore.phasesMs;
-    if (replaying === undefined) throw new Error("the replay was too short to be seen: give ARCHIVE_S more");
+    if (replaying === undefined)
+      throw new Error("the binary log replay was too short to measure; increase ARCHIVE_S");
     note(`${count} transactions; ${phases(restore)}`);
     return { written: [written], applied: [(1_000 * count) / replaying] };
   } finally {
@@ -174,7 +179,7 @@ export async function isWhole({
 }: Subject): Promise<{ readonly lost: number; readonly divergent: number }> {
   const all = parseGtidSet(await executed(primary));
   const hasAll = async (): Promise<boolean> => containsGtid(parseGtidSet(await executed(replica)), all);
-  await waitUntil("the replica to have what the primary had", hasAll, REST_MS);
+  await waitUntil("the replica to catch up with the primary", hasAll, REST_MS);
   const [one, other] = await Promise.all([loaded(primary), loaded(replica)]);
   return { lost: Math.max(0, one.rows - other.rows), divergent: one.sum === other.sum ? 0 : 1 };
 }

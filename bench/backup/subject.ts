@@ -41,7 +41,7 @@ export class Subject {
     try {
       const primary = await cluster.settled({ limitMs: START_MS });
       await cluster.putIntent({ initialised: true });
-      await waitUntil("the application's account", async () => {
+      await waitUntil("the application account to accept logins", async () => {
         (await connectApp(primary.host)).destroy();
         return true;
       });

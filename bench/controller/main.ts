@@ -37,7 +37,7 @@ async function main(): Promise<void> {
 
 async function measure(order: Size, seed: number): Promise<Row[]> {
   const { size } = order;
-  const installation = await step(`${size}: API server, controller, admission, nodes`, () =>
+  const installation = await step(`${size}: starting the API server, controller, webhooks and nodes`, () =>
     TestInstallation.start(size),
   );
   const rows: Row[] = [];
@@ -48,10 +48,10 @@ async function measure(order: Size, seed: number): Promise<Row[]> {
     rows.push(...found);
   };
   try {
-    await phase("made", () => create(installation, order));
-    await phase("at rest", () => steady(installation, order));
+    await phase("cluster creation", () => create(installation, order));
+    await phase("idle", () => steady(installation, order));
     await phase("changes", () => change(installation, order, seed));
-    await phase("changes at once", () => together(installation, order));
+    await phase("concurrent changes", () => together(installation, order));
     await phase("admission, 1 client", () => admission(installation, order, 1, ADMISSION_MS));
     await phase("admission, 8 clients", () => admission(installation, order, 8, ADMISSION_MS));
     await phase("restart", () => restart(installation, order));

@@ -125,8 +125,8 @@ export async function change(
     await installation.kube.patch(ref, { spec: { failover: { electionTimeout } } });
     await sleep(200);
   }
-  await waitFor("agents hear of the last change", { deadlineMs: 60_000, everyMs: 50 }, () =>
-    waiting.size === 0 ? { value: true } : `${waiting.size} wait`,
+  await waitFor("the agents to receive the last change", { deadlineMs: 60_000, everyMs: 50 }, () =>
+    waiting.size === 0 ? { value: true } : `pending changes: ${waiting.size}`,
   );
   stop();
   return row(`from a change to its first effect/${size}`, "ms", took);
@@ -155,10 +155,14 @@ async function changeAll({ kube }: TestInstallation, count: number, connections:
   await each(count, 8, async (index) => void (await kube.patch(refOf(index), patch)));
   // Polls each cluster separately, because listing them would load the API server more than the changes do.
   for (let index = 0; index < count; index++)
-    await waitFor(`${keyOf(index)} has its change`, { deadlineMs: 180_000, everyMs: 25 }, async () => {
-      const cluster = await kube.get<MySQLCluster>(refOf(index));
-      return cluster && isReady(cluster) ? { value: undefined } : `it is ${cluster?.status?.phase}`;
-    });
+    await waitFor(
+      `cluster ${keyOf(index)} to apply the change`,
+      { deadlineMs: 180_000, everyMs: 25 },
+      async () => {
+        const cluster = await kube.get<MySQLCluster>(refOf(index));
+        return cluster && isReady(cluster) ? { value: undefined } : `the phase is ${cluster?.status?.phase}`;
+      },
+    );
   return (Date.now() - from) / 1000;
 }
 
@@ -188,7 +192,7 @@ export async function admission(
         });
         const from = performance.now();
         const status = await post(new URL(path, installation.api.url), agent, body);
-        if (status !== 201) throw new Error(`a dry run of a creation was answered with ${status}`);
+        if (status !== 201) throw new Error(`a dry-run cluster creation returned HTTP ${status}`);
         took.push(performance.now() - from);
       }
     }),
@@ -224,7 +228,7 @@ export async function restart(installation: TestInstallation, { size }: Size): P
   const upMs = Date.now() - from;
   const caughtUp = installation.untilReady(size, 180_000 + size * 500).then(() => Date.now() - from);
   const options = { deadlineMs: 180_000 + size * 500, everyMs: 200 };
-  const looked = waitFor("every cluster was looked at", options, async () => {
+  const looked = waitFor("every cluster to be reconciled", options, async () => {
     const count = await installation.reconciles();
     return count >= size ? { value: Date.now() - from } : `${count} reconciles`;
   });

@@ -46,7 +46,7 @@ export async function load(order: LoadOrder): Promise<LoadAnswer> {
     const to = from + order.ms;
     const latencies = (await Promise.all(connections.map((one) => write(one, from, to)))).flat();
     const latency = percentiles(latencies.map((ms) => Math.round(ms * 1000) / 1000));
-    if (!latency) throw new Error("no commit in the whole time");
+    if (!latency) throw new Error("no transaction committed during the measurement");
     return { perSecond: Math.round((latencies.length / order.ms) * 1000 * 10) / 10, latency };
   } finally {
     for (const connection of connections) connection.destroy();

@@ -19,7 +19,7 @@ export class Loader {
 
   constructor() {
     this.child.once("exit", () =>
-      this.broken?.(new Error(`the load broke off: ${this.errors.slice(0, 500)}`)),
+      this.broken?.(new Error(`the load generator exited: ${this.errors.slice(0, 500)}`)),
     );
     this.child.stderr?.on("data", (chunk: Buffer) => (this.errors += chunk.toString()));
     if (this.child.stdout) {

@@ -38,7 +38,9 @@ async function main(): Promise<void> {
   const ms = setting("MS", 2_000);
   const idleMs = setting("IDLE_S", 60) * 1000;
   await install(step);
-  const without = await step("API calls without a cluster of ours", () => apiCalls(Math.min(idleMs, 30_000)));
+  const without = await step("measuring API calls without a MySQL cluster", () =>
+    apiCalls(Math.min(idleMs, 30_000)),
+  );
   const contest = await begin();
   const samples: Sample[] = [];
   try {
@@ -46,7 +48,7 @@ async function main(): Promise<void> {
     await contest.removeRest();
     await sleep(10_000); // Lets Kubernetes finish cleaning up the deleted objects.
     const pods = await contest.porpoise.pods();
-    const idle = await step("idle", () =>
+    const idle = await step("measuring the idle cluster", () =>
       Promise.all([idleRows("bench-porpoise", pods, idleMs), apiCalls(idleMs)]),
     );
     const calls = idle[1].perSecond - without.perSecond;
@@ -57,10 +59,10 @@ async function main(): Promise<void> {
 }
 
 async function begin(): Promise<Contest> {
-  const porpoise = await step("Porpoise: cluster shop in quorum", () => Porpoise.start());
-  const alone = await step("a mysqld alone", () => makePlain("alone", 1));
-  const three = await step("three mysqlds with semi-sync", () => makePlain("semi-sync", 3));
-  const group = await step("Group Replication: three members ONLINE", () => Group.make());
+  const porpoise = await step("creating the Porpoise cluster", () => Porpoise.start());
+  const alone = await step("creating a standalone MySQL server", () => makePlain("alone", 1));
+  const three = await step("creating three semi-synchronous MySQL servers", () => makePlain("semi-sync", 3));
+  const group = await step("creating the Group Replication baseline", () => Group.make());
   await group.become("tuned"); // Disables flow control, so that writers are not throttled.
   const { host, password, ca } = group.access;
   const theirs = { host, password, ca, user: APP_USER, database: DATABASE };
@@ -97,7 +99,7 @@ async function compare(
         const restMs = await untilRest(atRest);
         samples.push({ who, writers, round, perSecond, p50: latency.p50, p99: latency.p99, restMs });
         note(
-          `${round + 1}/${rounds}  ${who.padEnd(18)} ${String(writers).padStart(2)} writers  ${perSecond} /s  p50 ${latency.p50} p99 ${latency.p99} ms  at rest after ${restMs} ms`,
+          `${round + 1}/${rounds}  ${who.padEnd(18)} ${String(writers).padStart(2)} writers  ${perSecond} /s  p50 ${latency.p50} p99 ${latency.p99} ms  idle after ${restMs} ms`,
         );
       }
     }
@@ -149,7 +151,7 @@ function publish(rows: readonly Row[]): void {
   publishResult("cost");
   const cells = rows.map((one) => [one.row, one.unit, ...[one.n, one.p50, one.max].map(String)]);
   for (const line of table(["", "unit", "n", "p50", "max"], cells, [2, 3, 4])) note(line);
-  done(`figures: ${path}`);
+  done(`results: ${path}`);
 }
 
 main()

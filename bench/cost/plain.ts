@@ -61,9 +61,9 @@ export async function makePlain(name: string, members: number): Promise<Plain> {
 }
 
 const running = (ref: GroupRef, credentials: Credentials): Promise<Member[]> =>
-  waitFor(`the mysqlds of ${ref.name}`, MADE, async () => {
+  waitFor(`the MySQL servers of ${ref.name} to start`, MADE, async () => {
     const pods = (await readGroupPods(ref)).filter(({ ip }) => ip !== "");
-    if (pods.length < ref.members) return `${pods.length} pods have an address`;
+    if (pods.length < ref.members) return `${pods.length} of ${ref.members} pods have an IP address`;
     const members = pods.map(({ name, ip }) => new Member(name, ip, credentials));
     for (const member of members) await member.query("DO 1").finally(() => member.close());
     return { value: members };
@@ -73,9 +73,9 @@ async function replicate(source: Member, replicas: readonly Member[]): Promise<v
   await source.query(SOURCE_SQL, STATEMENT_MS);
   for (const replica of replicas)
     for (const sql of replicaSql(source.address)) await replica.query(sql, STATEMENT_MS);
-  await waitFor("replicas that acknowledge", MADE, async () => {
+  await waitFor("the semi-synchronous replicas to connect", MADE, async () => {
     const [row] = await source.query("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source_clients'");
     const count = Number(row?.["Value"]);
-    return count === replicas.length ? { value: undefined } : `${count} do`;
+    return count === replicas.length ? { value: undefined } : `${count} of ${replicas.length} are connected`;
   });
 }

@@ -21,6 +21,8 @@ export async function untilRest(atRest: number): Promise<number> {
   const began = performance.now();
   while ((await busyFor(LOOK_MS)) > atRest + MARGIN)
     if (performance.now() - began > LIMIT_MS)
-      throw new Error("the cores are still busy a minute after a load: measure on an idle machine");
+      throw new Error(
+        "the CPU is still busy a minute after the load stopped; run the benchmark on an idle machine",
+      );
   return Math.round(performance.now() - began);
 }

@@ -1,6 +1,7 @@
 /** Schedules the rounds of a throughput comparison and computes its ratios. */
 
 export interface Sample {
+  /** The name of the measured setup. */
   readonly who: string;
   readonly writers: number;
   readonly round: number;

@@ -67,13 +67,13 @@ export class Group {
   /** Bootstraps the group on the first member and joins the others. */
   private async form(): Promise<void> {
     const [first] = this.members;
-    if (!first) throw new Error("a group without members");
+    if (!first) throw new Error("cannot bootstrap a group that has no members");
     for (const member of this.members) await awaitMysqld(member);
     await first.query("SET GLOBAL group_replication_bootstrap_group = ON");
     await first
       .query(START, 60_000)
       .finally(() => first.query("SET GLOBAL group_replication_bootstrap_group = OFF"));
-    await waitFor("the first member writable", { deadlineMs: 30_000 }, async () => {
+    await waitFor("the first member to become writable", { deadlineMs: 30_000 }, async () => {
       return (await this.report(first))?.writable === true ? { value: undefined } : "still read-only";
     });
     for (const sql of config.appSql(this.access.password)) await first.query(sql);
@@ -82,7 +82,7 @@ export class Group {
 
   /** Waits until all members are ONLINE, rejoining them if necessary, and returns the primary's name. */
   async awaitWhole(deadlineMs: number): Promise<string> {
-    return waitFor("three members ONLINE", { deadlineMs, everyMs: 50 }, async () => {
+    return waitFor("all three members to be ONLINE", { deadlineMs, everyMs: 50 }, async () => {
       await this.relocate();
       const reports = await this.reports();
       const trouble = groupTrouble(reports, REF.members);
@@ -108,7 +108,7 @@ export class Group {
 
   member(name: string): Member {
     const found = this.members.find((member) => member.name === name);
-    if (!found) throw new Error(`no member ${name}`);
+    if (!found) throw new Error(`the group has no member named ${name}`);
     return found;
   }
 
@@ -191,7 +191,7 @@ export class Group {
       await kube().apply(primarySlice(REF, this.member(primary).address));
     } catch (cause) {
       this.published = undefined;
-      throw new Error(`slice not written: ${errorLine(cause)}`, { cause });
+      throw new Error(`failed to update the primary's EndpointSlice: ${errorLine(cause)}`, { cause });
     }
   }
 }
@@ -203,7 +203,7 @@ async function reopen(member: Member): Promise<void> {
 }
 
 function awaitPods(): Promise<Pod[]> {
-  return waitFor("three pods with an address", { deadlineMs: MADE_MS, everyMs: 250 }, async () => {
+  return waitFor("three pods to have an IP address", { deadlineMs: MADE_MS, everyMs: 250 }, async () => {
     const pods = await readGroupPods(REF);
     const placed = pods.filter(({ ip }) => ip !== "");
     return placed.length === REF.members ? { value: placed } : `${placed.length} of ${pods.length} pods`;
@@ -211,10 +211,14 @@ function awaitPods(): Promise<Pod[]> {
 }
 
 async function awaitMysqld(member: Member): Promise<void> {
-  await waitFor(`mysqld of ${member.name}`, { deadlineMs: MADE_MS, everyMs: 250 }, async () => {
-    await member.query("DO 1");
-    return { value: undefined };
-  });
+  await waitFor(
+    `mysqld on ${member.name} to accept connections`,
+    { deadlineMs: MADE_MS, everyMs: 250 },
+    async () => {
+      await member.query("DO 1");
+      return { value: undefined };
+    },
+  );
 }
 
 /**
