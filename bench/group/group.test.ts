@@ -6,7 +6,7 @@ import { groupTrouble, inMajority, mayJoin, primaryBy, type Report } from "./rep
 const ref: GroupRef = { namespace: "bench-group", name: "gr", members: 3 };
 const NAMES = ["gr-0", "gr-1", "gr-2"];
 
-/** A view in which `primary` leads; `states` differ from ONLINE. */
+/** Builds a group view with the given primary. Members are ONLINE unless `states` overrides that. */
 function report(by: string, primary: string, { states = {}, writable = by === primary }: Seen = {}): Report {
   const seen: Readonly<Record<string, string>> = states;
   const members = NAMES.filter((name) => seen[name] !== "gone").map((name) => ({
@@ -22,7 +22,7 @@ interface Seen {
   readonly writable?: boolean;
 }
 
-describe("whom the Service leads to", () => {
+describe("choosing the primary for the baseline's Service", () => {
   const published = "gr-0";
   const cases: { name: string; report: Report; published?: string; wanted?: string }[] = [
     { name: "the primary's own word counts at once", report: report("gr-1", "gr-1"), wanted: "gr-1" },
@@ -50,12 +50,12 @@ describe("whom the Service leads to", () => {
   });
 });
 
-test("a member that is not ONLINE itself is in no majority", () => {
+test("a member that is not ONLINE does not count as part of the majority", () => {
   expect(inMajority(report("gr-0", "gr-1", { states: { "gr-0": "RECOVERING" } }), 3)).toBe(false);
   expect(inMajority(report("gr-2", "gr-1", { states: { "gr-0": "gone" } }), 3)).toBe(true);
 });
 
-test("a member joins again once the group no longer lists its old process", () => {
+test("a member may rejoin once the group no longer lists its previous process", () => {
   const out: Report = { by: "gr-0", members: [], writable: false };
   const still = [out, report("gr-1", "gr-1", { states: { "gr-0": "UNREACHABLE" } }), report("gr-2", "gr-1")];
   expect(mayJoin(still, "gr-0")).toBe(false);
@@ -64,7 +64,7 @@ test("a member joins again once the group no longer lists its old process", () =
   expect(mayJoin([out, undefined, undefined], "gr-0")).toBe(false);
 });
 
-test("a group is whole when all see all ONLINE under one writable primary", () => {
+test("a group is healthy when every member sees all members ONLINE and the same writable primary", () => {
   const all = NAMES.map((name) => report(name, "gr-1"));
   expect(groupTrouble(all, 3)).toBeUndefined();
   expect(groupTrouble([...all.slice(0, 2), undefined], 3)).toBe("2 of 3 members answer");
@@ -76,7 +76,7 @@ test("a group is whole when all see all ONLINE under one writable primary", () =
   );
 });
 
-test("a member starts read-only and knows its seeds; its settings are in MySQL's own spelling", () => {
+test("a baseline member starts read-only with the group name, seeds and local address configured", () => {
   const config = groupConfig(ref, "u-u-i-d");
   expect(config).toContain("super_read_only=ON");
   expect(config).toContain("loose_group_replication_group_name=u-u-i-d");
@@ -87,7 +87,7 @@ test("a member starts read-only and knows its seeds; its settings are in MySQL's
   expect(startScript(ref, { group: false })).not.toContain("group-replication");
 });
 
-test("the password is in a Secret and on no command line", () => {
+test("the baseline's password appears only in a Secret", () => {
   const content = {
     config: "",
     script: startScript(ref, { group: true }),
@@ -97,7 +97,7 @@ test("the password is in a Secret and on no command line", () => {
   expect(withIt.map(({ kind }) => kind)).toEqual(["Secret"]);
 });
 
-test("the Service has no selector, and its slice one address", () => {
+test("the baseline's primary Service has no selector, and its EndpointSlice has one address", () => {
   const objects = manifests(ref, { config: "", script: "", secret: {} });
   const service = objects.find(({ metadata }) => metadata.name === "gr-primary");
   expect(service).not.toHaveProperty("spec.selector");

@@ -1,4 +1,4 @@
-/** The Kubernetes objects of plain mysqld pods. Pure. */
+/** Builds the Kubernetes objects of the baseline servers. */
 import type { KubeObject } from "../../kube/objects";
 import { IMAGES } from "../../images/names";
 import { PORT, type GroupRef } from "./config";
@@ -13,7 +13,7 @@ export interface Content {
 export const primaryService = ({ name }: GroupRef): string => `${name}-primary`;
 export const podLabels = ({ name }: GroupRef): Record<string, string> => ({ app: name });
 
-/** All but the namespace and the slice, in the order in which they are applied. */
+/** Returns all objects except the namespace and the EndpointSlice, in the order in which they are applied. */
 export function manifests(ref: GroupRef, content: Content): KubeObject[] {
   const { namespace, name } = ref;
   const object = (kind: string, apiVersion: string, own: string, rest: object): KubeObject => ({
@@ -29,13 +29,14 @@ export function manifests(ref: GroupRef, content: Content): KubeObject[] {
     object("Service", "v1", name, {
       spec: {
         clusterIP: "None",
-        // Its own name must resolve before a member may join (mysql.md, Group Replication: else ER 3096).
+        // A member's own name must resolve before it joins, or it gets error 3096 (mysql.md, Group
+        // Replication).
         publishNotReadyAddresses: true,
         selector: podLabels(ref),
         ports: [port],
       },
     }),
-    // No selector: the watcher writes its slice, as the agent does for ours.
+    // This Service has no selector. The benchmark writes its EndpointSlice, as Porpoise's agent does.
     object("Service", "v1", primaryService(ref), { spec: { type: "ClusterIP", ports: [port] } }),
     object("StatefulSet", "apps/v1", name, { spec: statefulSet(ref) }),
   ];
@@ -62,15 +63,15 @@ function statefulSet(ref: GroupRef): object {
   };
 }
 
-/** The user "mysql" of the engine image. */
+/** The UID of the "mysql" user in the MySQL image. */
 const MYSQL_UID = 999;
 
 function podSpec(ref: GroupRef): object {
   const apart = { labelSelector: { matchLabels: podLabels(ref) }, topologyKey: "kubernetes.io/hostname" };
   return {
     securityContext: { runAsUser: MYSQL_UID, runAsGroup: MYSQL_UID, fsGroup: MYSQL_UID },
-    // A member with hung commits does not stop on SIGTERM (mysql.md, Group Replication): it would keep the
-    // trial waiting.
+    // A member with hung commits does not stop on SIGTERM (mysql.md, Group Replication), so a longer grace
+    // period would delay the trial.
     terminationGracePeriodSeconds: 10,
     affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [apart] } },
     containers: [
@@ -95,7 +96,7 @@ function podSpec(ref: GroupRef): object {
   };
 }
 
-/** The slice of the primary's Service: one address, or none. */
+/** Builds the primary Service's EndpointSlice, which has at most one address. */
 export function primarySlice(ref: GroupRef, ip: string | undefined): KubeObject {
   const name = primaryService(ref);
   const slice = {

@@ -1,4 +1,4 @@
-/** One mysqld of a plain set, asked by SQL at its pod's address. */
+/** Lists the pods of a baseline and queries their MySQL servers by pod IP address. */
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
 import { kube } from "../../testkit/cluster/read";
 import type { KubeObject } from "../../kube/objects";
@@ -18,7 +18,7 @@ interface PodObject extends KubeObject {
   readonly status?: { readonly podIP?: string };
 }
 
-/** The pods of the set, by name. */
+/** Returns the pods sorted by name. */
 export async function readGroupPods(ref: GroupRef): Promise<Pod[]> {
   const query = { apiVersion: "v1", kind: "Pod", namespace: ref.namespace, labels: podLabels(ref) };
   const pods = await kube().list<PodObject>(query);
@@ -38,7 +38,7 @@ export interface Credentials {
   readonly ca: string;
 }
 
-/** A session that is opened when needed, and anew after every error; its pod's address may change. */
+/** A session that connects on demand, and reconnects after an error or a change of the pod's address. */
 export class Member {
   private connection: Connection | undefined;
 
@@ -52,14 +52,14 @@ export class Member {
     return this.ip;
   }
 
-  /** The pod was made anew. */
+  /** Updates the address after the pod was recreated. */
   moveTo(ip: string): void {
     if (ip === this.ip) return;
     this.ip = ip;
     this.close();
   }
 
-  /** @throws what mysqld says, or when it does not answer in time. */
+  /** Throws on a MySQL error or a timeout. */
   async query(sql: string, timeoutMs = 1_000): Promise<RowDataPacket[]> {
     try {
       this.connection ??= await this.open(Math.min(timeoutMs, 1_000));

@@ -1,4 +1,7 @@
-/** Group Replication as a subject, with one of its two sets of settings. Both are the same three mysqlds. */
+/**
+ * Runs failover trials on Group Replication with one of two settings profiles. Both share the same three
+ * servers.
+ */
 import { readCopy, type DataCopy } from "../../testkit/clients/member";
 import { waitFor } from "../../testkit/waits";
 import type { Mark } from "../trials/phases";
@@ -18,10 +21,10 @@ const READY_MS = 180_000;
 export class Peer implements Subject {
   readonly target: Target;
   private readonly slice: SliceWatch;
-  /** A group has no terms: changes of the primary are counted here. */
+  /** Group Replication has no terms, so this counts changes of primary instead. */
   private term = 0;
   private last: string | undefined;
-  /** UID of a pod that was deleted: as long as it exists the group may still have it ONLINE. */
+  /** The UID of the deleted pod. The group may list it as ONLINE for as long as it exists. */
   private deleted: string | undefined;
 
   constructor(
@@ -57,7 +60,7 @@ export class Peer implements Subject {
     const { namespace } = this.group.ref;
     const target = { namespace, pod: pod.name, node: pod.node, processes: ["mysqld"] as const };
     const inject = await prepareFault(fault, target);
-    // What a careful administrator does before he deletes the primary's pod; the default is without one.
+    // The tuned profile switches over before deleting the primary's pod, as a careful administrator would.
     if (fault === "pod-deleted" && this.name === "tuned") return () => this.handOverFirst(primary, inject);
     return inject;
   }
@@ -79,7 +82,8 @@ export class Peer implements Subject {
       const reports = await this.group.reports();
       const others = reports.filter((report) => report && report.by !== instance);
       const own = reports.find((report) => report?.by === instance);
-      // The others' word: its own view may be of the time before. Its own: it has to have caught up.
+      // All views must agree: the member's own view may be stale, but only it shows that the member has
+      // caught up.
       const back = [...others, own].every((report) => stateOf(report, instance) === "ONLINE");
       if (back && others.length === reports.length - 1) return { value: undefined };
       await this.group.repair(reports);

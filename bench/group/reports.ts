@@ -1,4 +1,4 @@
-/** What the members of a group report of each other, and where the Service should lead. Pure. */
+/** Evaluates the members' views of the group to decide where the Service should route. */
 
 /** One row of performance_schema.replication_group_members on one member. */
 export interface Seen {
@@ -10,33 +10,30 @@ export interface Seen {
 }
 
 export interface Report {
-  /** The member that reports. */
+  /** The name of the reporting member. */
   readonly by: string;
   readonly members: readonly Seen[];
-  /** Whether the reporter itself takes writes. */
+  /** True if the reporting member accepts writes. */
   readonly writable: boolean;
 }
 
-/** Of a member without a group the state is OFFLINE. */
+/** Returns OFFLINE for a member that is not in the view. */
 export function stateOf(report: Report | undefined, name: string): string {
   return report?.members.find((member) => member.name === name)?.state ?? "OFFLINE";
 }
 
 const online = (report: Report): Seen[] => report.members.filter(({ state }) => state === "ONLINE");
 
-/**
- * True when the reporter is in a group in which more than half of `size` members are ONLINE, itself among
- * them.
- */
+/** Returns true if more than half of `size` members are ONLINE, including the reporting member. */
 export function inMajority(report: Report, size: number): boolean {
   const well = online(report);
   return well.length * 2 > size && well.some(({ name }) => name === report.by);
 }
 
 /**
- * The primary to publish, by one report; undefined: this report changes nothing. As early as it is sound: the
- * primary's own word counts at once, that of another member when it no longer sees the published one ONLINE
- * (else its view may be the older).
+ * Returns the primary to publish as early as is safe, or undefined if this view changes nothing. The
+ * primary's own report counts immediately. Another member's view may be stale, so it counts only when it no
+ * longer lists the published primary as ONLINE.
  */
 export function primaryBy(
   report: Report,
@@ -50,8 +47,8 @@ export function primaryBy(
 }
 
 /**
- * Whether a member that is out may join: the group has a primary, and no member of it lists the old
- * process any longer. An earlier attempt fails and is repeated only 5 s later.
+ * A member can rejoin when the group has a primary and no longer lists the member's previous process. An
+ * earlier attempt fails and is not retried for 5 s.
  */
 export function mayJoin(reports: readonly (Report | undefined)[], name: string): boolean {
   const inside = reports.filter((report) => report !== undefined && stateOf(report, report.by) === "ONLINE");
@@ -62,7 +59,8 @@ export function mayJoin(reports: readonly (Report | undefined)[], name: string):
 }
 
 /**
- * Why the group is not whole; undefined when all are ONLINE in everybody's view, and agree on the primary.
+ * Returns why the group is unhealthy, or undefined if every view has all members ONLINE and the same writable
+ * primary.
  */
 export function groupTrouble(reports: readonly (Report | undefined)[], size: number): string | undefined {
   const present = reports.filter((report) => report !== undefined);
@@ -77,6 +75,5 @@ export function groupTrouble(reports: readonly (Report | undefined)[], size: num
   return primary?.writable === true ? undefined : "the primary takes no writes";
 }
 
-/** The primary of a report. */
 export const primaryIn = (report: Report): string | undefined =>
   report.members.find(({ role, state }) => role === "PRIMARY" && state === "ONLINE")?.name;

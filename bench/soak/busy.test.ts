@@ -4,16 +4,16 @@ import { nextDuty } from "./busy";
 
 const STAT = "cpu  100 10 50 800 40 0 0 0 7 0\ncpu0 50 5 25 400 20 0 0 0 3 0\nintr 1\n";
 
-test("idle and waiting for the disk are not work; guest time is not counted twice", () => {
+test("counts I/O wait as idle CPU time and does not count guest time twice", () => {
   expect(parseTicks(STAT)).toEqual({ idle: 840, total: 1000 });
 });
 
-test("the share of work between two readings", () => {
+test("computes CPU utilisation between two readings", () => {
   expect(busyShare({ idle: 100, total: 1000 }, { idle: 120, total: 1200 })).toBeCloseTo(0.9);
   expect(busyShare({ idle: 100, total: 1000 }, { idle: 100, total: 1000 })).toBe(0);
 });
 
-describe("the neighbours", () => {
+describe("the duty cycle of the background load", () => {
   test.each([
     ["do more while the machine has time left", 0.2, 0.5, 0.3],
     ["do less when it is busier than wished", 0.4, 1, 0.375],

@@ -1,21 +1,26 @@
-/** Keeps the machine busy up to a share: the simulation uses what the cluster and its clients leave free. */
+/**
+ * Holds CPU utilisation at a target by running the simulation on the capacity that the cluster and clients
+ * leave.
+ */
 import { cpus } from "node:os";
 import { runMany, type Outcome } from "../../test/sim/processes";
 import { recorded } from "../../test/sim/recorded";
 import { note } from "../../testkit/command/terminal";
 import { busyShare, readTicks } from "../ticks";
 
-/** Two for each core: what is measured has to queue, as beside real neighbours. */
+/** Two workers per core make the measured processes queue for CPU, as they would on a shared node. */
 const PER_CORE = 2;
 const LOOK_MS = 2_000;
 
-/** What each process takes next, 0 to 1: half of what is missing, spread over them. Pure. */
+/**
+ * Returns each worker's next duty cycle, from 0 to 1. Together, the workers close half the gap to the target.
+ */
 export function nextDuty(duty: number, busy: number, wanted: number): number {
   return Math.min(1, Math.max(0, duty + (wanted - busy) / (2 * PER_CORE)));
 }
 
 export class Busy {
-  /** Share of the cores' time at work, one for each look. */
+  /** The CPU utilisation of each sample, from 0 to 1. */
   readonly shares: number[] = [];
   private readonly timer: NodeJS.Timeout;
   private ticks = readTicks();
@@ -24,8 +29,8 @@ export class Busy {
   private readonly work: Promise<Outcome>;
 
   /**
-   * `wanted`: 0 to 1. `ledger`: the schedules count among the recorded ones; else their seeds are by the
-   * clock.
+   * `targetUtilisation` ranges from 0 to 1. With `ledger`, the simulated schedules are added to the recorded
+   * totals; otherwise their seeds come from the clock.
    */
   constructor(wanted: number, ledger: boolean) {
     const { duty, stop } = this;
@@ -33,11 +38,13 @@ export class Busy {
     const run = (from: number): Promise<Outcome> =>
       runMany({ from, count: Infinity, workers, stop, duty, say: note });
     this.work = ledger ? recorded(run) : run(Math.floor(Date.now() / 1000) % 1_000_000_000);
-    this.work.catch(() => undefined); // `end` throws it.
+    this.work.catch(() => undefined); // `end` rethrows the error.
     this.timer = setInterval(() => this.look(wanted), LOOK_MS);
   }
 
-  /** @returns what the schedules came to, when those under way are done. @throws what ended them before */
+  /**
+   * Waits for the running schedules and returns the simulation's outcome. Throws if the simulation aborted.
+   */
   async end(): Promise<Outcome> {
     clearInterval(this.timer);
     this.stop.at = 0;

@@ -1,7 +1,7 @@
 /**
- * `make soak MINUTES=120 CPU=90`: clients write, the machine's cores are kept that busy (by the simulation;
- * LEDGER=1 records its schedules), and nothing else happens: no election may. Afterwards every acknowledged
- * row is on every instance. out/soak.json.
+ * `make bench-soak MINUTES=120 CPU=90`: runs writers while the simulation keeps CPU utilisation at the given
+ * percentage (LEDGER=1 records its schedules). No fault is injected, so there must be no election, and every
+ * acknowledged row must reach every instance. Writes out/soak.json.
  */
 import { awaitHealthy, type ClusterRef } from "../../testkit/cluster/read";
 import { applyExample } from "../../testkit/cluster/create";

@@ -1,6 +1,6 @@
 /**
- * Where the time goes: a stacked bar per row, of the means of its phases, which add up to the mean outage.
- * Pure.
+ * Draws a stacked bar for each scenario. Its segments are the mean phase durations, which add up to the mean
+ * outage.
  */
 import { PHASES, type Phase, type Split } from "./phases";
 import { bar, picture, shape, text } from "../../testkit/command/svg";
@@ -10,7 +10,10 @@ export interface Stack {
   readonly splits: readonly Split[];
 }
 
-/** One colour a phase, from before the election (grey) over the agents' part to the client's way (blue). */
+/**
+ * Colours run from grey (before the election) through the agents' phases to blue and green (client
+ * reconnection).
+ */
 const COLOURS: Readonly<Record<Phase, string>> = {
   detection: "#9e9e9e",
   votes: "#f6c344",
@@ -30,14 +33,14 @@ const RIGHT = 70;
 const TOP = 72;
 const ROW = 30;
 
-/** Means of every phase, in their order; a phase that an incident does not know counts 0 there. */
+/** Returns the mean duration of each phase, in order. A phase that is missing from a trial counts as 0. */
 export function means(splits: readonly Split[]): [Phase, number][] {
   const mean = (phase: Phase): number =>
     splits.reduce((sum, split) => sum + (split[phase] ?? 0), 0) / Math.max(splits.length, 1);
   return PHASES.map((phase): [Phase, number] => [phase, Math.round(mean(phase) * 10) / 10]);
 }
 
-/** The picture; rows without splits are left out. */
+/** Returns the chart as SVG, omitting scenarios without measurements. */
 export function stackedBars(title: string, stacks: readonly Stack[]): string {
   const rows = stacks
     .filter(({ splits }) => splits.length > 0)

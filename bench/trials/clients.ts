@@ -1,4 +1,4 @@
-/** The clients of one subject: one process for all trials, idle between them. */
+/** Runs the clients of one cluster. A single process serves all trials and is idle between them. */
 import type { ChildProcess } from "node:child_process";
 import { closeSync, existsSync, openSync, readFileSync, readSync, rmSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -13,8 +13,9 @@ import type { Target } from "./subject";
 const DAY_MS = 24 * 3600_000;
 
 /**
- * Impatient clients with different time limits, so that the figure shows the subject and not one limit: 100
- * to 300 ms for TCP, 0.5 to 1 s for a statement. A login may take longer: 32 at once are work for two cores.
+ * Timeouts are short and vary between clients, so that the result reflects the cluster and not one timeout:
+ * 100 to 300 ms for TCP, and 0.5 to 1 s for a statement. Logins get longer, because 32 concurrent logins
+ * saturate two cores.
  */
 const IMPATIENT = {
   reachTimeoutMs: 200,
@@ -23,12 +24,12 @@ const IMPATIENT = {
   pauseMs: 10,
 } as const;
 
-/** Of all clients together: more would measure their own use of the CPU. */
+/** Applies to all clients together. At a higher rate, their CPU usage would distort the result. */
 const TRIES_PER_SECOND = 200;
 
 /**
- * In the order of an OpenSSL that nobody has configured. Logins are most of a switchover, and on a machine
- * that puts P-384 first they cost half as much again. CURVES=auto takes the machine's.
+ * OpenSSL's default order. Logins dominate switchover time and cost 50% more on a machine that prefers P-384.
+ * CURVES=auto uses the machine's order.
  */
 const CURVES = "X25519:P-256:P-521:P-384";
 
@@ -39,7 +40,7 @@ export class TrialClients {
   private tail: LogTail | undefined;
   private readonly child: ChildProcess;
 
-  /** Starts the process; it writes nothing before the first run. */
+  /** Starts the client process, which stays idle until the first run. */
   constructor(target: Target) {
     const { host, ...access } = target;
     const idle: Assignment = { run: "rest", writers: 0, log: "/dev/null" };
@@ -55,7 +56,7 @@ export class TrialClients {
     };
     this.child = clientHost().startClient();
     this.child.stderr?.on("data", (chunk: Buffer) => (this.errorText += chunk.toString()));
-    this.child.stdin?.on("error", () => undefined); // Its exit reports it.
+    this.child.stdin?.on("error", () => undefined); // The failure is reported through the exit code.
     if (this.child.stdout) {
       createInterface({ input: this.child.stdout }).on("line", (line) => {
         if (line.startsWith("{")) this.totals.push(JSON.parse(line) as ClientTotals);
@@ -64,7 +65,7 @@ export class TrialClients {
     this.send(settings);
   }
 
-  /** Begins a run and waits until each writer has had a commit acknowledged. @throws Overdue. */
+  /** Starts a run and waits until each writer has an acknowledged commit. Throws on timeout. */
   async begin(run: string, writers: number, deadlineMs = 30_000): Promise<void> {
     const log = logOf(run);
     this.tail = new LogTail(log);
@@ -80,7 +81,7 @@ export class TrialClients {
     });
   }
 
-  /** The answers of this run so far. @throws when the process died. */
+  /** Returns this run's write results so far. Throws if the client process has exited. */
   entries(): readonly Entry[] {
     if (this.child.exitCode !== null) throw new Error(`the clients ended: ${this.errorText.slice(0, 500)}`);
     return this.tail?.read() ?? [];
@@ -90,7 +91,7 @@ export class TrialClients {
     return this.tail?.connections() ?? [];
   }
 
-  /** Waits for a commit acknowledged after `since` (epoch, ms). */
+  /** Waits for a commit acknowledged after `since`, in epoch milliseconds. */
   awaitOk(since: number, deadlineMs: number): Promise<Entry> {
     return waitFor("a write acknowledged", { deadlineMs, everyMs: 10 }, () => {
       const found = [...this.entries()]
@@ -101,7 +102,7 @@ export class TrialClients {
     });
   }
 
-  /** Ends the run; returns when the last statement has ended. */
+  /** Stops the run and waits for its last statement to finish. */
   async rest(): Promise<ClientTotals> {
     this.send({ run: "rest", writers: 0, log: "/dev/null" });
     const wanted = ++this.assignments;
@@ -112,7 +113,7 @@ export class TrialClients {
     return totals;
   }
 
-  /** Removes the log; nobody needs it after a good verdict. */
+  /** The log is no longer needed once the data has been verified. */
   forget(): void {
     this.tail?.remove();
   }
@@ -129,7 +130,7 @@ export class TrialClients {
   }
 }
 
-/** Reads a growing log piece by piece: to read all of it each time would cost more CPU than the clients. */
+/** Reads a growing log incrementally. Rereading all of it would use more CPU than the clients do. */
 class LogTail {
   private offset = 0;
   private rest = "";
@@ -170,7 +171,7 @@ class LogTail {
       for (let read = -1; read !== 0;) {
         read = readSync(file, buffer, 0, buffer.length, this.offset);
         this.offset += read;
-        pieces.push(buffer.toString("latin1", 0, read)); // The log is ASCII: no character can be cut.
+        pieces.push(buffer.toString("latin1", 0, read)); // The log is ASCII, so no character is split.
       }
       return pieces.join("");
     } finally {

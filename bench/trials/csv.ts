@@ -1,12 +1,11 @@
 /**
- * docs/figures/failover.csv: one line per incident, as it is published and as a later run goes on from it.
- * Pure.
+ * Reads and writes docs/figures/failover.csv, which has one line per trial. A later run can resume from it.
  */
 import { PHASES, type Split } from "./phases";
 import type { Raw } from "./raw";
 import { rowName, SUBJECTS, TRIAL_NAMES } from "./rows";
 
-/** What an incident has of its own, and under which heads. */
+/** Maps column headers to the numeric fields of a trial. */
 const NUMBERS = {
   outage_ms: "outageMs",
   worst_writer_ms: "worstWriterMs",
@@ -28,7 +27,7 @@ const HEAD = [
   "failed",
 ];
 
-/** Row, its number in that row, and everything measured. Failed trials are in it, without figures. */
+/** Each line has the scenario, the trial's number and its measurements. Failed trials have no outage time. */
 export function csv(raws: readonly Raw[]): string {
   const counts = new Map<string, number>();
   const lines = raws.map((raw) => {
@@ -43,7 +42,7 @@ export function csv(raws: readonly Raw[]): string {
   return [HEAD.join(","), ...lines, ""].join("\n");
 }
 
-/** The incidents of a published file. @throws for a row that is none. */
+/** Throws if a line names an unknown scenario. */
 export function parseCsv(text: string): Raw[] {
   const [head = "", ...lines] = text.trim().split("\n");
   const heads = head.split(",");

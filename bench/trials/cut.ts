@@ -1,16 +1,18 @@
-/** A hand-over without the hand-over: the clients lose their connections, and the same primary takes them again. */
+/**
+ * Isolates the reconnection cost of a switchover: clients are disconnected and reconnect to the same primary.
+ */
 import { createConnection, type RowDataPacket } from "mysql2/promise";
 import { MYSQL_PORT } from "../../api/wire/agent";
 import type { InjectedFault } from "../../testkit/faults/names";
 import { sleep } from "../../testkit/waits";
 import type { Target } from "./subject";
 
-/** An account sees its own sessions, and may end them. */
+/** An account can list and kill its own sessions without extra privileges. */
 const OTHERS = "SELECT id FROM information_schema.processlist WHERE user = ? AND id <> CONNECTION_ID()";
-/** The work of this login is over before the cut. */
+/** Keeps the cost of this session's own login out of the measurement. */
 const REST_MS = 200;
 
-/** All in one round trip, as `offline_mode` does it. @throws the server's error, or that nobody was there */
+/** Kills all client sessions in one round trip, like `offline_mode`. Throws if no client is connected. */
 export async function cutClients({ user, password, ca }: Target, host: string): Promise<InjectedFault> {
   const access = { host, port: MYSQL_PORT, user, password, ssl: { ca } };
   const connection = await createConnection({ ...access, multipleStatements: true });

@@ -44,8 +44,8 @@ const RAWS = [
   raw({ subject: "tuned", outageMs: 6400, phasesMs: undefined, lost: 2 }),
 ];
 
-describe("pictures", () => {
-  test("a histogram is as drawn before", async () => {
+describe("failover charts", () => {
+  test("the histogram matches its golden file", async () => {
     const panels = [
       { title: "ours", colour: "#2f6fb3", values: [290, 300, 310, 420] },
       { title: "theirs <tuned>", colour: "#d9823b", values: [6400, 6500] },
@@ -54,7 +54,7 @@ describe("pictures", () => {
     await expect(histogram("a row", panels)).toMatchFileSnapshot(golden("histogram.svg"));
   });
 
-  test("stacked bars are as drawn before", async () => {
+  test("the phase chart matches its golden file", async () => {
     const stacks = [
       {
         row: "mysqld-sigkill",
@@ -69,7 +69,7 @@ describe("pictures", () => {
     await expect(stackedBars("phases", stacks)).toMatchFileSnapshot(golden("bars.svg"));
   });
 
-  test("the axis has whole decades, and every value falls into one bin", () => {
+  test("the histogram axis spans whole decades, and every value falls into one bin", () => {
     expect(axisOf([290, 6400])).toEqual({ low: 2, high: 4 });
     expect(axisOf([])).toEqual({ low: 2, high: 3 });
     const counts = bins([0, 99, 100, 101, 999, 1000, 5e9], { low: 2, high: 3 });
@@ -77,7 +77,7 @@ describe("pictures", () => {
     expect([counts[0], counts.at(-1)]).toEqual([4, 3]);
   });
 
-  test("the bar's pieces are means that add up to the mean", () => {
+  test("bar segments are the mean phase durations", () => {
     const pieces = means([{ detection: 100, commit: 20 }, { detection: 200 }]);
     expect(pieces.filter(([, ms]) => ms > 0)).toEqual([
       ["detection", 150],
@@ -85,11 +85,11 @@ describe("pictures", () => {
     ]);
   });
 
-  test("text is escaped", () => {
+  test("SVG text is escaped", () => {
     expect(text('a<b & "c"', { x: 1.004 })).toBe('<text x="1">a&lt;b &amp; &quot;c&quot;</text>');
   });
 
-  test("a picture for each row that has figures, and one of the phases", () => {
+  test("renders a histogram for each measured scenario and one phase chart", () => {
     expect([...pictures(RAWS).keys()]).toEqual([
       "failover-mysqld-sigkill.svg",
       "failover-mysqld-sigkill-8-writers.svg",
@@ -99,7 +99,7 @@ describe("pictures", () => {
   });
 });
 
-test("rows are named as the issue names them; the comeback is that of the killed under 8 writers", () => {
+test("result rows are named by scenario and baseline, and rejoin time comes from the 8-writer SIGKILL trials", () => {
   expect(rowsOf(RAWS).map(({ row, n, p50 }) => [row, n, p50])).toEqual([
     ["mysqld-sigkill", 2, 280],
     ["group-replication-tuned/mysqld-sigkill", 1, 6400],
@@ -108,20 +108,17 @@ test("rows are named as the issue names them; the comeback is that of the killed
   ]);
 });
 
-test("a trial of a few incidents does not take the place of a whole run", () => {
+test("a short run does not replace the published results of a full run", () => {
   const many = Array.from({ length: 5 }, () => raw({}));
   expect(rowsLost(many, RAWS)).toEqual(["mysqld-sigkill"]);
   expect(rowsLost([...many, raw({ row: "sigstop" })], many)).toEqual(["sigstop"]);
   expect(rowsLost(RAWS, many)).toEqual(["mysqld-sigkill-8-writers", "ex-primary-back"]);
   expect(rowsLost([], many)).toEqual([]);
-  expect(rowsLost(many, many.slice(1))).toEqual([]); // One that failed is no reason.
+  expect(rowsLost(many, many.slice(1))).toEqual([]); // One failed trial does not prevent publishing.
 });
 
-/**
- * They were replaced by a trial run's once (21 December), and the documentation spoke of figures nobody could
- * see.
- */
-test("the published figures have each row, of twenty incidents", () => {
+/** Guards against a short run overwriting the results that the documentation cites. */
+test("the published results have at least 20 trials for every scenario", () => {
   const published = parseCsv(readFileSync(join(FIGURES, "failover.csv"), "utf8"));
   for (const name of PUBLISHED) {
     expect(valuesOf(published, name, "porpoise").length, name).toBeGreaterThanOrEqual(20);
@@ -131,11 +128,11 @@ test("the published figures have each row, of twenty incidents", () => {
   }
 });
 
-test("what must be 0 counts Porpoise's trials, those that failed too", () => {
+test("safety totals count only Porpoise's trials, including failed ones", () => {
   expect(totalsOf(RAWS)).toEqual({ lost: 0, divergent: 0, falseFailovers: 0, faults: 4 });
 });
 
-test("the CSV has a line per incident, a failed one without figures", () => {
+test("the CSV has one line per trial, with no outage time for a failed trial", () => {
   const lines = csv(RAWS).trim().split("\n");
   expect(lines).toHaveLength(6);
   expect(lines[0]).toMatch(/^row,n,at,commit,outage_ms,.*,detection_ms,votes_ms,.*,failed$/);
@@ -144,13 +141,13 @@ test("the CSV has a line per incident, a failed one without figures", () => {
   expect(new Set(lines.map((line) => line.split(",").length)).size).toBe(1);
 });
 
-test("a later run goes on from the published CSV", () => {
+test("trials survive a round trip through CSV, so that a later run can resume", () => {
   const readable = RAWS.map(({ failed, ...one }) =>
     failed ? { ...one, failed: failed.replaceAll(/[",\n]/g, " ") } : one,
   );
   expect(parseCsv(csv(RAWS))).toEqual(readable);
 });
 
-test("a torn last line of the raw file is left out", () => {
+test("ignores a truncated last line in the trial log", () => {
   expect(parseRaw(`${JSON.stringify(raw({}))}\n{"row":"sigs`)).toEqual([raw({})]);
 });

@@ -1,6 +1,6 @@
 /**
- * Histograms of one row, a panel per subject, on one logarithmic axis: what differs tenfold is seen as such.
- * Pure.
+ * Draws the histograms of one scenario, with a panel per cluster. They share a logarithmic axis, which keeps
+ * tenfold differences readable.
  */
 import { percentiles } from "../../testkit/command/percentiles";
 import { bar, picture, shape, text } from "../../testkit/command/svg";
@@ -8,7 +8,7 @@ import { bar, picture, shape, text } from "../../testkit/command/svg";
 export interface Panel {
   readonly title: string;
   readonly colour: string;
-  /** Milliseconds. */
+  /** Durations in milliseconds. */
   readonly values: readonly number[];
 }
 
@@ -19,16 +19,16 @@ const TOP = 34;
 const PANEL = 110;
 const GAP = 34;
 const BINS_PER_DECADE = 20;
-/** Where lines are drawn: 1, 2 and 5 of each decade. */
+/** Grid lines are drawn at these multiples of each power of ten. */
 const STEPS = [1, 2, 5];
 
 interface Axis {
-  /** Exponents of ten. */
+  /** Both bounds are exponents of ten. */
   readonly low: number;
   readonly high: number;
 }
 
-/** Whole decades around all values; at least one. */
+/** Returns an axis of one or more whole decades that covers all values. */
 export function axisOf(values: readonly number[]): Axis {
   const logs = values.filter((value) => value > 0).map(Math.log10);
   const low = Math.floor(Math.min(...logs, 2));
@@ -38,7 +38,6 @@ export function axisOf(values: readonly number[]): Axis {
 const across = ({ low, high }: Axis, value: number): number =>
   LEFT + ((Math.log10(Math.max(value, 10 ** low)) - low) / (high - low)) * (WIDTH - LEFT - RIGHT);
 
-/** How many values fall into each bin of the axis. */
 export function bins(values: readonly number[], { low, high }: Axis): number[] {
   const counts = Array.from({ length: (high - low) * BINS_PER_DECADE }, () => 0);
   for (const value of values) {
@@ -51,7 +50,7 @@ export function bins(values: readonly number[], { low, high }: Axis): number[] {
 
 const time = (ms: number): string => (ms < 1000 ? `${ms} ms` : `${ms / 1000} s`);
 
-/** The picture; panels without values are left out. */
+/** Returns the chart as SVG, omitting panels without values. */
 export function histogram(title: string, panels: readonly Panel[]): string {
   const shown = panels.filter(({ values }) => values.length > 0);
   const axis = axisOf(shown.flatMap(({ values }) => values));

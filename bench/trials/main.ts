@@ -1,11 +1,17 @@
 /**
- * `make bench-failover`: every fault on Porpoise and, in the same run and taking turns, on Group Replication.
- * N=100 incidents per row, PEER_N of each peer (default N), ROWS=a,b (default all),
- * PEERS=none|tuned|default|all, RESUME=1 goes on where a former run stopped, MINUTES=n stops after that time,
- * KEEP=1 leaves the clusters, INSTALL=0 measures what is installed, not this checkout, CATCH_UP_DELAY=20ms
- * sets that field. RESUME=1 on another machine goes on from docs/figures/failover.csv. Raw:
- * out/failover-raw.jsonl; then out/failover.json, and docs/figures/failover* unless those are of a longer
- * run.
+ * `make bench-failover`: injects each fault into Porpoise and Group Replication, interleaved in one run.
+ *
+ * - N=100: trials per scenario. PEER_N sets the number for each baseline and defaults to N.
+ * - ROWS=a,b: the scenarios to run. Defaults to all.
+ * - PEERS=none|tuned|default|all: the Group Replication baselines.
+ * - RESUME=1: continues the previous run, or docs/figures/failover.csv on another machine.
+ * - MINUTES=n: stops after this time.
+ * - KEEP=1: keeps the clusters.
+ * - INSTALL=0: measures the installed operator instead of this checkout.
+ * - CATCH_UP_DELAY=20ms: sets spec.failover.catchUpDelay.
+ *
+ * Writes each trial to out/failover-raw.jsonl and the summary to out/failover.json. Also updates
+ * docs/figures/failover*, unless those files come from a much longer run.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -37,7 +43,7 @@ import { trial, verdict } from "./trial";
 
 const RAW = join(OUT, "failover-raw.jsonl");
 const PUBLISHED_CSV = join(FIGURES, "failover.csv");
-/** After so many failures one after the other a row is given up for this run. */
+/** A scenario is skipped for the rest of the run after this many consecutive failures. */
 const FAILURES_MAX = 2;
 
 interface Fleet {
@@ -62,7 +68,7 @@ async function main(): Promise<void> {
   if (process.env["INSTALL"] !== "0") await install(step);
   const fleet = await makeFleet(subjects);
   const stop = { at: Date.now() + setting("MINUTES", 24 * 60) * 60_000 };
-  // The incident under way is finished, the figures are written; a second signal ends it at once.
+  // The first signal finishes the current trial and writes the results. A second one exits immediately.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => (stop.at = 0));
   try {
     const plan = { fleet, raws, rows, targets, draw: random(seed), stop, commit: commit() };
@@ -82,14 +88,18 @@ async function main(): Promise<void> {
   }
 }
 
-/** Every table of every member; too slow to be done after each incident. @throws Error naming who differs. */
+/**
+ * Compares every table on all members and throws if any differs. This is too slow to run after each trial.
+ */
 async function compareTables(subject: Subject): Promise<void> {
   const { divergent } = await verdict(subject, [], true);
   if (divergent.length > 0) throw new Error(`${subject.name}: ${divergent.join("; ")}`);
   done(`${subject.name}: the checksums of all tables are equal`);
 }
 
-/** On another machine, or after `make clean`, a run goes on from what was published. */
+/**
+ * Recreates a missing trial log from the published CSV, for example on another machine or after `make clean`.
+ */
 function restore(): void {
   if (existsSync(RAW) || !existsSync(PUBLISHED_CSV)) return;
   mkdirSync(OUT, { recursive: true });
@@ -133,7 +143,7 @@ interface Plan {
   readonly commit: string;
 }
 
-/** @returns the subjects, and rows of subjects, that were given up */
+/** Runs all trials and returns the keys of the clusters and scenarios that were abandoned. */
 async function measure(plan: Plan): Promise<ReadonlySet<string>> {
   const { raws, rows, targets, stop } = plan;
   const lastLeaderships = new Map<SubjectName, Leadership>();
@@ -155,7 +165,7 @@ async function measure(plan: Plan): Promise<ReadonlySet<string>> {
   }
 }
 
-/** False: the subject does not become whole again, and the run continues without it. */
+/** Returns false if the cluster does not recover, in which case the run continues without it. */
 async function repair({ fleet }: Plan, { subject }: Pair): Promise<boolean> {
   try {
     await fleet.subjects.get(subject)?.repair();
@@ -166,7 +176,7 @@ async function repair({ fleet }: Plan, { subject }: Pair): Promise<boolean> {
   }
 }
 
-/** One trial, noted; false when it failed. */
+/** Returns false if the trial failed. */
 async function one(plan: Plan, pair: Pair, lastLeaderships: Map<SubjectName, Leadership>): Promise<boolean> {
   const { fleet, raws, draw, targets } = plan;
   const subject = fleet.subjects.get(pair.subject);
@@ -175,7 +185,8 @@ async function one(plan: Plan, pair: Pair, lastLeaderships: Map<SubjectName, Lea
   try {
     const options = { row: pair.row, subject, clients: fleet.clientsOf(subject), draw, commit: plan.commit };
     const { raw, before, after } = await trial(options);
-    // Elections between two trials have no fault to explain them, either. A group has no count of its own.
+    // Elections between trials also count as unexpected. Group Replication has no term that would reveal
+    // them.
     const between =
       subject.name === "porpoise"
         ? before.term - (lastLeaderships.get(subject.name)?.term ?? before.term)

@@ -5,7 +5,7 @@ import { clientMarks, marksOf, PHASES, split, type Mark } from "./phases";
 const at = (ms: number): string => new Date(1_000_000 + ms).toISOString();
 const epoch = (ms: number): number => 1_000_000 + ms;
 
-test("an outage is cut by the new primary's account, its slice, and the client's way", () => {
+test("splits an outage using the failover record, the EndpointSlice update and the client's reconnection", () => {
   const phasesMs = {
     candidate: 20,
     draining: 40,
@@ -41,7 +41,7 @@ test("an outage is cut by the new primary's account, its slice, and the client's
   });
 });
 
-test("a client that was let in before the slice was seen has no time at kube-proxy", () => {
+test("the kube-proxy phase is 0 when a client connects before the EndpointSlice update is observed", () => {
   const marks: Mark[] = [
     { phase: "detection", until: 50 },
     { phase: "publication", until: 80 },
@@ -51,7 +51,7 @@ test("a client that was let in before the slice was seen has no time at kube-pro
   expect(split(marks, 0, 100)).toEqual({ detection: 50, publication: 30, "kube-proxy": 0, commit: 20 });
 });
 
-test("whatever the marks, no phase is negative and all together are the outage", () => {
+test("for any boundaries, phase durations are non-negative and add up to the outage", () => {
   const mark = fc.record({ phase: fc.constantFrom(...PHASES), until: fc.integer({ min: -500, max: 2000 }) });
   fc.assert(
     fc.property(fc.array(mark, { minLength: 1 }), fc.integer({ min: 0, max: 1500 }), (marks, ms) => {

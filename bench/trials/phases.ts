@@ -1,14 +1,14 @@
-/** Where the time of an outage goes: marks on a time line, cut into named pieces. Pure. */
+/** Splits an outage into named phases. */
 import type { FailoverRecord } from "../../api/wire/memberStatus";
 import type { ConnectionEvent } from "../../testkit/clients/outage";
 
-/** From the mark before until this moment (epoch, ms), time belongs to `phase`. */
+/** The time from the previous boundary to `until` (epoch milliseconds) belongs to `phase`. */
 export interface Mark {
   readonly phase: Phase;
   readonly until: number;
 }
 
-/** In the order in which they follow each other. */
+/** The phases in chronological order. */
 export const PHASES = [
   "detection",
   "votes",
@@ -25,10 +25,7 @@ export type Phase = (typeof PHASES)[number];
 
 export type Split = Readonly<Partial<Record<Phase, number>>>;
 
-/**
- * What the agent calls its stages (agent/raftTopology/member.ts: stageOf), in its order, and the phase each
- * belongs to.
- */
+/** Maps the agent's promotion stages (agent/raftTopology/member.ts), in order, to outage phases. */
 const STAGES: readonly (readonly [stage: string, phase: Phase])[] = [
   ["preCandidate", "votes"],
   ["candidate", "votes"],
@@ -40,7 +37,9 @@ const STAGES: readonly (readonly [stage: string, phase: Phase])[] = [
   ["opening", "opening"],
 ];
 
-/** The new primary's own account: it ends at `at`, when it opened; its start is that less the total. */
+/**
+ * Uses the new primary's failover record. The promotion ended at `at` and started the total duration earlier.
+ */
 export function marksOf({ at, phasesMs }: Pick<FailoverRecord, "at" | "phasesMs">): Mark[] {
   let now = Date.parse(at) - (phasesMs["total"] ?? 0);
   const marks: Mark[] = [{ phase: "detection", until: now }];
@@ -51,7 +50,7 @@ export function marksOf({ at, phasesMs }: Pick<FailoverRecord, "at" | "phasesMs"
   return marks;
 }
 
-/** The way of the client whose OK ended the outage: TCP reached the new primary, it was let in, it wrote. */
+/** Returns when the client whose commit ended the outage reached the new primary, logged in and committed. */
 export function clientMarks(
   contacts: readonly ConnectionEvent[],
   first: { readonly writer: number; readonly at: number },
@@ -71,9 +70,9 @@ export function clientMarks(
 }
 
 /**
- * Cuts [from, to] at the marks. A mark before the one it follows, or outside, gives a phase of 0 ms: the
- * clocks are one machine's, but what they time overlaps. All phases together are the whole, to the
- * millisecond.
+ * Splits [from, to] at the boundaries. All times come from one clock, but the phases can overlap, so a
+ * boundary that is out of order or out of range is clamped and can give a phase of 0 ms. The phases always
+ * add up to the whole interval.
  */
 export function split(marks: readonly Mark[], from: number, to: number): Split {
   const pieces: Partial<Record<Phase, number>> = {};

@@ -1,4 +1,6 @@
-/** Porpoise as a subject: the example cluster in a namespace of its own, asked by its agents' plain HTTP. */
+/**
+ * Runs failover trials on the example cluster in a separate namespace, reading agent status over plain HTTP.
+ */
 import { request } from "node:https";
 import { AGENT_PORT } from "../../api/wire/agent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -31,7 +33,7 @@ const REF: ClusterRef = { namespace: "bench-porpoise", name: "shop" };
 const INSTANCES = 3;
 const READY_MS = 180_000;
 
-/** Replicas further behind would make the next promotion drain what this trial has left. */
+/** With more replication lag, the next promotion would have to apply the previous trial's backlog. */
 const LAG_MAX_MS = 1_000;
 
 export class Porpoise implements Subject {
@@ -39,7 +41,7 @@ export class Porpoise implements Subject {
   private readonly slice: SliceWatch;
   private readonly replicas: SliceWatch;
 
-  /** UID of a pod that was deleted: as long as it exists its agent says that all is well. */
+  /** The UID of the deleted pod. Its agent reports a healthy status for as long as the pod exists. */
   private deleted: string | undefined;
 
   private constructor(
@@ -50,7 +52,7 @@ export class Porpoise implements Subject {
     this.replicas = new SliceWatch(ref.namespace, names.replicasSlice(ref.name));
   }
 
-  /** Makes the example where it is not there already. */
+  /** Creates the example cluster unless it already exists. */
   static async start(): Promise<Porpoise> {
     const { CATCH_UP_DELAY, DRAIN_DELAY } = process.env;
     const failover = { catchUpDelay: CATCH_UP_DELAY || null, drainDelay: DRAIN_DELAY || null };
@@ -58,7 +60,7 @@ export class Porpoise implements Subject {
     return Porpoise.of(REF);
   }
 
-  /** A cluster of three that has been applied. */
+  /** Attaches to a three-instance cluster that has already been applied. */
   static async of(ref: ClusterRef): Promise<Porpoise> {
     await awaitQuorum(ref, READY_MS);
     await awaitCalm(ref);
@@ -66,7 +68,7 @@ export class Porpoise implements Subject {
     return new Porpoise(ref, { host, ...(await appAccess(ref)) });
   }
 
-  /** The same cluster, whose clients come by another of its Services. */
+  /** Returns the same cluster with clients connecting through another of its Services. */
   async by(service: string): Promise<Porpoise> {
     return new Porpoise(this.ref, { ...this.target, host: await serviceIp(this.ref.namespace, service) });
   }
@@ -76,7 +78,7 @@ export class Porpoise implements Subject {
     this.replicas.close();
   }
 
-  /** Removes the cluster, volumes too. */
+  /** Deletes the cluster and its volumes. */
   async remove(): Promise<void> {
     this.close();
     await deleteNamespace(this.ref.namespace);
@@ -100,14 +102,16 @@ export class Porpoise implements Subject {
     this.deleted = ENDS_THE_POD.includes(fault) ? pod.uid : undefined;
     if (fault === "transfer") return prepareTransfer(this.ref, pod);
     if (fault === "clients-cut") return () => cutClients(this.target, pod.ip ?? "");
-    // The controller's pods go too; the group's stay for its own rows.
+    // The drain also evicts the controller, but skips the baseline's pods, which their own trials need.
     if (fault === "node-drained") return () => drain(pod, `app!=${GROUP.name}`);
     if (fault === "rolling-restart") return () => this.restart(pod);
     const target = { namespace: this.ref.namespace, pod: pod.name, node: pod.node ?? "" };
     return prepareFault(fault, { ...target, processes: ["agent", "mysqld"] });
   }
 
-  /** Returns when the Service leads away from the primary, which restarts last. */
+  /**
+   * Starts a rolling restart and returns when the Service stops routing to the primary, which restarts last.
+   */
   private async restart({ ip = "" }: PodView): Promise<InjectedFault> {
     const { namespace, name } = this.ref;
     const at = Date.now();
@@ -140,7 +144,7 @@ export class Porpoise implements Subject {
       const members = await readMembers(pods, 500);
       const [own, primary] = [members.get(instance), primaryOf({ members })];
       if (!primary) return "nobody is primary";
-      // A former primary that has not noticed says so, too, but of a lower term.
+      // A former primary that has not noticed the failover also reports ready, but with a lower term.
       const back = own?.ready === true && own.term === primary.term && own.role === "replica";
       return back || own?.name === primary.name
         ? { value: undefined }
@@ -149,7 +153,7 @@ export class Porpoise implements Subject {
   }
 
   async marks(since: number, { primary }: Leadership): Promise<readonly Mark[]> {
-    // The primary alone: to wait for who is frozen or cut off would put off the end of the fault.
+    // Queries only the primary. Waiting for a frozen or partitioned member would prolong the fault.
     const pods = (await readPods(this.ref)).filter(({ instance }) => instance === primary);
     const ip = pods[0]?.ip ?? "";
     const record = (await readMembers(pods)).get(primary)?.lastFailover;
@@ -174,10 +178,10 @@ export class Porpoise implements Subject {
   }
 }
 
-/** A controller that was deployed just now may renew the agents, the leader's after a hand-over. */
+/** A newly deployed controller may restart the agents, with a switchover before it restarts the primary's. */
 const CALM_MS = 10_000;
 
-/** Until no term and no agent's process has changed for a while. @throws Overdue. */
+/** Waits until no term or agent process has changed for `STABLE_MS`. Throws on timeout. */
 async function awaitCalm(ref: ClusterRef): Promise<void> {
   let seen = { shape: "", since: 0 };
   await waitFor("no renewal under way", { deadlineMs: READY_MS, everyMs: 500 }, async () => {
@@ -206,8 +210,8 @@ function awaitQuorum(ref: ClusterRef, deadlineMs: number): Promise<Leadership> {
 }
 
 /**
- * What keeps the cluster from being able to lose its primary again, by the word of its agents. Kubernetes'
- * own probes lag behind by a second and more, and no failover waits for them. Pure.
+ * Returns why the cluster is not ready for another failover, according to its agents. Kubernetes probes are
+ * ignored, because they lag by a second or more and failover does not depend on them.
  */
 export function missing({
   pods,
@@ -228,18 +232,18 @@ export function missing({
   if (late) return `${late.name}: ${late.phase}`;
   if ([...primary.addresses].sort().join() !== writersOf(leader, pods).join())
     return "the Service leads elsewhere";
-  // A replica that comes back to its Service a moment after the fault would delay the primary's change
-  // (trial.ts, CALM_MS).
+  // A replica that returns to its Service just after the fault would delay the primary's endpoint update (see
+  // ENDPOINT_SETTLE_MS in trial.ts).
   return replicas.addresses.length === INSTANCES - 1 ? undefined : "a replica is not in its Service yet";
 }
 
-/** Addresses of all that take writes, in order. */
+/** Returns the sorted addresses of all writable members. */
 function writersOf({ name, group }: MemberStatus, pods: readonly PodView[]): string[] {
   const writers = group?.writers ?? [name];
   return pods.flatMap(({ instance, ip = "" }) => (writers.includes(instance) ? [ip] : [])).sort();
 }
 
-/** Asks the primary's agent for a switchover to the member that it finds best. */
+/** Returns a function that requests a switchover and lets the primary's agent choose the target. */
 async function prepareTransfer(ref: ClusterRef, pod: PodView): Promise<() => Promise<InjectedFault>> {
   const secret = await readSecret(ref.namespace, names.agentSecret(ref.name));
   const options = {

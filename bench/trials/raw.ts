@@ -1,34 +1,33 @@
-/** The raw figures: a line of JSON per incident, written at once, so that a stopped run can be resumed. */
+/** Appends a line of JSON after each trial, so that an interrupted run can be resumed. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { dirname } from "node:path";
 import { pairKey, type Pair } from "./rows";
 import type { Split } from "./phases";
 
-/** One incident. */
 export interface Raw extends Pair {
-  /** RFC 3339, of the fault. */
+  /** The time of the fault, in RFC 3339 format. */
   readonly at: string;
   readonly commit: string;
-  /** Last OK before to first OK after, of all clients together; absent when the trial failed. */
+  /** The gap between acknowledged commits across all clients. Undefined if the trial failed. */
   readonly outageMs?: number;
-  /** The longest silence of a single client. */
+  /** The longest gap for any single client. */
   readonly worstWriterMs?: number;
-  /** From the fault until the former primary was in quorum again. */
+  /** Time from the fault until the former primary rejoined the quorum. */
   readonly backMs?: number;
-  /** From the beginning of the trial to its end. */
+  /** The duration of the whole trial. */
   readonly cycleMs: number;
   readonly phasesMs?: Split;
   readonly acknowledged: number;
-  /** Acknowledged rows that a member lacks. */
+  /** The number of acknowledged rows that are missing from a member. */
   readonly lost: number;
   readonly divergent: number;
   /** Elections that the fault does not explain. */
   readonly falseFailovers: number;
-  /** Why there is no figure. */
+  /** The reason why the trial has no outage time. */
   readonly failed?: string;
 }
 
-/** The raw file. Without `resume` the last one is renamed, not deleted. */
+/** Without `resume`, an existing log is renamed and kept. */
 export class RawFile {
   private readonly lines: Raw[];
 
@@ -46,12 +45,12 @@ export class RawFile {
     return this.lines;
   }
 
-  /** How many incidents of a row gave a figure. */
+  /** Counts the successful trials of a scenario on a cluster. */
   count(pair: Pair): number {
     return this.lines.filter((one) => pairKey(one) === pairKey(pair) && one.outageMs !== undefined).length;
   }
 
-  /** How many trials of a row in a row failed at the end. */
+  /** Counts the failures since the last successful trial of a scenario on a cluster. */
   failuresInARow(pair: Pair): number {
     const own = this.lines.filter((one) => pairKey(one) === pairKey(pair)).reverse();
     const good = own.findIndex(({ outageMs }) => outageMs !== undefined);
@@ -64,7 +63,7 @@ export class RawFile {
   }
 }
 
-/** The incomplete last line of a killed run is left out. */
+/** Ignores the incomplete last line that a killed run can leave. */
 export function parseRaw(text: string): Raw[] {
   return text.split("\n").flatMap((line) => {
     try {

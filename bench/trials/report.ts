@@ -1,4 +1,4 @@
-/** The published files, made of the raw figures. Pure. */
+/** Builds the published results and charts from the trial records. */
 import { row, type Row } from "../../testkit/command/result";
 import { stackedBars } from "./bars";
 import { histogram } from "./histogram";
@@ -14,7 +14,7 @@ const TITLES: Readonly<Record<SubjectName, { readonly title: string; readonly co
 const of = (raws: readonly Raw[], name: TrialName, subject: SubjectName): Raw[] =>
   raws.filter((one) => one.row === name && one.subject === subject && one.outageMs !== undefined);
 
-/** Milliseconds of a published row on a subject, in the order measured. */
+/** Returns the milliseconds measured for a result row on one cluster, in trial order. */
 export function valuesOf(raws: readonly Raw[], name: string, subject: SubjectName): number[] {
   if (name === COMEBACK.row) return of(raws, COMEBACK.of, subject).flatMap(({ backMs }) => backMs ?? []);
   return of(raws, name as TrialName, subject).flatMap(({ outageMs }) => outageMs ?? []);
@@ -22,7 +22,7 @@ export function valuesOf(raws: readonly Raw[], name: string, subject: SubjectNam
 
 export const PUBLISHED: readonly string[] = [...TRIAL_NAMES, COMEBACK.row];
 
-/** The rows of docs/figures/failover.json. */
+/** Returns the rows of docs/figures/failover.json. */
 export function rowsOf(raws: readonly Raw[]): Row[] {
   return PUBLISHED.flatMap((name) =>
     SUBJECTS.flatMap((subject) => row(rowName(name, subject), "ms", valuesOf(raws, name, subject))),
@@ -30,8 +30,8 @@ export function rowsOf(raws: readonly Raw[]): Row[] {
 }
 
 /**
- * Porpoise's rows of which a published run has more than twice as many incidents: a trial of a few does not
- * take the place of a whole run.
+ * Returns the Porpoise rows for which the published run has more than twice as many trials. A short run must
+ * not replace a full one.
  */
 export function rowsLost(published: readonly Raw[], raws: readonly Raw[]): string[] {
   const count = (of: readonly Raw[], name: string): number => valuesOf(of, name, "porpoise").length;
@@ -48,9 +48,7 @@ export interface Totals {
   readonly faults: number;
 }
 
-/**
- * What must be 0, and of how many. Porpoise's alone: what the peers lose is theirs, and stands in the CSV.
- */
+/** Counts Porpoise's faults and safety violations. The baselines' violations appear only in the CSV. */
 export function totalsOf(raws: readonly Raw[]): Totals {
   const ours = raws.filter(({ subject }) => subject === "porpoise");
   return {
@@ -61,7 +59,7 @@ export function totalsOf(raws: readonly Raw[]): Totals {
   };
 }
 
-/** File name → SVG: a histogram per row that has values, and the phases of our rows. */
+/** Returns SVG charts by file name: a histogram for each measured row, and Porpoise's phase chart. */
 export function pictures(raws: readonly Raw[]): Map<string, string> {
   const made = PUBLISHED.map((name): [string, string] => {
     const panels = SUBJECTS.map((subject) => ({ ...TITLES[subject], values: valuesOf(raws, name, subject) }));
