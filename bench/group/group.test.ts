@@ -25,21 +25,31 @@ interface Seen {
 describe("choosing the primary for the baseline's Service", () => {
   const published = "gr-0";
   const cases: { name: string; report: Report; published?: string; wanted?: string }[] = [
-    { name: "the primary's own word counts at once", report: report("gr-1", "gr-1"), wanted: "gr-1" },
-    { name: "not while it is still read-only", report: report("gr-1", "gr-1", { writable: false }) },
     {
-      name: "another's word, once the former is gone",
+      name: "immediately accepts a writable primary's own report",
+      report: report("gr-1", "gr-1"),
+      wanted: "gr-1",
+    },
+    {
+      name: "ignores a primary that is still read-only",
+      report: report("gr-1", "gr-1", { writable: false }),
+    },
+    {
+      name: "accepts a secondary's report once the former primary has left",
       report: report("gr-2", "gr-1", { states: { "gr-0": "gone" } }),
       wanted: "gr-1",
     },
-    { name: "another's word may be old while the former is ONLINE in it", report: report("gr-2", "gr-1") },
-    { name: "the same primary changes nothing", report: report("gr-0", "gr-0") },
     {
-      name: "a former primary in the minority is not believed",
+      name: "ignores a secondary's report while it lists the former primary as ONLINE",
+      report: report("gr-2", "gr-1"),
+    },
+    { name: "changes nothing when the primary is already published", report: report("gr-0", "gr-0") },
+    {
+      name: "ignores a former primary in a minority partition",
       report: report("gr-2", "gr-2", { states: { "gr-0": "UNREACHABLE", "gr-1": "UNREACHABLE" } }),
     },
     {
-      name: "nobody published yet: any majority's word",
+      name: "accepts any report from the majority when no primary is published",
       report: report("gr-2", "gr-1"),
       published: "",
       wanted: "gr-1",
@@ -67,12 +77,12 @@ test("a member may rejoin once the group no longer lists its previous process", 
 test("a group is healthy when every member sees all members ONLINE and the same writable primary", () => {
   const all = NAMES.map((name) => report(name, "gr-1"));
   expect(groupTrouble(all, 3)).toBeUndefined();
-  expect(groupTrouble([...all.slice(0, 2), undefined], 3)).toBe("2 of 3 members answer");
+  expect(groupTrouble([...all.slice(0, 2), undefined], 3)).toBe("2 of 3 members respond");
   expect(groupTrouble([...all.slice(0, 2), report("gr-2", "gr-0")], 3)).toBe(
     "the members disagree on the primary",
   );
   expect(groupTrouble([all[0], report("gr-1", "gr-1", { writable: false }), all[2]], 3)).toContain(
-    "takes no writes",
+    "does not accept writes",
   );
 });
 

@@ -51,10 +51,11 @@ export class Peer implements Subject {
   }
 
   async prepare(fault: TrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
-    if (!isCommon(fault)) throw new Error(`${fault} is not measured on a group`);
+    if (!isCommon(fault))
+      throw new Error(`fault ${fault} is not supported on the Group Replication baseline`);
     this.group.watch();
     const pod = (await this.group.pods()).find(({ name }) => name === primary);
-    if (!pod) throw new Error(`no pod ${primary}`);
+    if (!pod) throw new Error(`pod ${primary} was not found`);
     this.deleted = fault === "pod-deleted" ? pod.uid : undefined;
     if (fault === "transfer") return () => this.handOver(primary);
     const { namespace } = this.group.ref;
@@ -66,19 +67,19 @@ export class Peer implements Subject {
   }
 
   async awaitSuccessor(before: Leadership, _faultAt: number, deadlineMs: number): Promise<Leadership> {
-    return waitFor("another primary of the group", { deadlineMs, everyMs: 50 }, async () => {
+    return waitFor("the group to elect a new primary", { deadlineMs, everyMs: 50 }, async () => {
       for (const report of await this.group.reports()) {
         const primary = report && stateOf(report, report.by) === "ONLINE" ? primaryIn(report) : undefined;
         if (primary !== undefined && primary !== before.primary) return { value: this.leadership(primary) };
       }
-      return `still ${before.primary}`;
+      return `${before.primary} is still the primary`;
     });
   }
 
   async awaitBack(instance: string, deadlineMs: number): Promise<void> {
-    await waitFor(`${instance} ONLINE again`, { deadlineMs, everyMs: BACK_LOOK_MS }, async () => {
+    await waitFor(`${instance} to be ONLINE again`, { deadlineMs, everyMs: BACK_LOOK_MS }, async () => {
       const pods = await this.group.relocate();
-      if (pods.some(({ uid }) => uid === this.deleted)) return "its former pod is still there";
+      if (pods.some(({ uid }) => uid === this.deleted)) return "the deleted pod still exists";
       const reports = await this.group.reports();
       const others = reports.filter((report) => report && report.by !== instance);
       const own = reports.find((report) => report?.by === instance);
@@ -125,7 +126,7 @@ export class Peer implements Subject {
   private async handOver(primary: string): Promise<InjectedFault> {
     const report = await this.group.report(this.group.member(primary));
     const next = report?.members.find(({ name, state }) => name !== primary && state === "ONLINE");
-    if (!next) throw new Error("nobody to hand over to");
+    if (!next) throw new Error("no ONLINE secondary is available for the switchover");
     const at = Date.now();
     await this.group.member(primary).query(`SELECT group_replication_set_as_primary('${next.id}')`, 30_000);
     return { at };

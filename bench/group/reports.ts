@@ -64,15 +64,15 @@ export function mayJoin(reports: readonly (Report | undefined)[], name: string):
  */
 export function groupTrouble(reports: readonly (Report | undefined)[], size: number): string | undefined {
   const present = reports.filter((report) => report !== undefined);
-  if (present.length !== size) return `${present.length} of ${size} members answer`;
+  if (present.length !== size) return `${present.length} of ${size} members respond`;
   for (const report of present) {
     const well = online(report).length;
-    if (well !== size) return `${report.by} sees ${well} of ${size} ONLINE`;
+    if (well !== size) return `${report.by} sees ${well} of ${size} members ONLINE`;
   }
   const primaries = new Set(present.map((report) => primaryIn(report)));
   if (primaries.size !== 1 || primaries.has(undefined)) return "the members disagree on the primary";
   const [primary] = present.filter((report) => primaryIn(report) === report.by);
-  return primary?.writable === true ? undefined : "the primary takes no writes";
+  return primary?.writable === true ? undefined : "the primary does not accept writes";
 }
 
 export const primaryIn = (report: Report): string | undefined =>

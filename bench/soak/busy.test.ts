@@ -15,9 +15,9 @@ test("computes CPU utilisation between two readings", () => {
 
 describe("the duty cycle of the background load", () => {
   test.each([
-    ["do more while the machine has time left", 0.2, 0.5, 0.3],
-    ["do less when it is busier than wished", 0.4, 1, 0.375],
-    ["never less than nothing", 0, 1, 0],
-    ["never more than all", 1, 0.1, 1],
+    ["rises while utilisation is below the target", 0.2, 0.5, 0.3],
+    ["falls while utilisation is above the target", 0.4, 1, 0.375],
+    ["never falls below 0", 0, 1, 0],
+    ["never exceeds 1", 1, 0.1, 1],
   ])("%s", (_, duty, busy, next) => expect(nextDuty(duty, busy, 0.9)).toBeCloseTo(next));
 });

@@ -24,7 +24,9 @@ async function main(): Promise<void> {
   const cpu = setting("CPU", 90);
   if (process.env["INSTALL"] !== "0") await install(step);
   await applyExample(CLUSTER.namespace);
-  const start = await step("cluster shop whole", () => awaitHealthy(CLUSTER, { deadlineMs: 180_000 }));
+  const start = await step("waiting for cluster shop to become healthy", () =>
+    awaitHealthy(CLUSTER, { deadlineMs: 180_000 }),
+  );
   const writers = await Writers.start(CLUSTER, { ...CLIENTS, maxMs: minutes * 60_000 + SPARE_MS });
   const busy = new Busy(cpu / 100, process.env["LEDGER"] === "1");
   let series: Sample[];
@@ -33,7 +35,7 @@ async function main(): Promise<void> {
     series = await watchIdle(watched, minutes * 60_000);
   } finally {
     const { tally } = await busy.end();
-    note(`beside it: ${tally.schedules} schedules of the simulation, ${tally.failures.length} failed`);
+    note(`background simulation: ${tally.schedules} schedules, ${tally.failures.length} failed`);
     const totals = await writers.stop();
     note(
       `clients: ${totals.acknowledged} acknowledged, ${totals.unknown} unknown, ${JSON.stringify(totals.errors)}`,
@@ -67,10 +69,12 @@ async function report({ rows, writers, falseFailovers, minutes }: Report): Promi
   publishResult("soak");
   if (!isGood(judged)) throw new Error(verdictText(judged));
   done(verdictText(judged));
-  done(`${falseFailovers} changes of the term in ${minutes} minutes; figures: ${path}`);
+  done(`term changes in ${minutes} min: ${falseFailovers}; results: ${path}`);
   writers.forget();
   if (falseFailovers > 0)
-    throw new Error(`${falseFailovers} elections without a fault: see the agents' logs`);
+    throw new Error(
+      `the cluster held ${formatCount(falseFailovers, "election")} without a fault; check the agent logs`,
+    );
 }
 
 main().catch((cause: unknown) => fail(cause, LOOK));

@@ -71,19 +71,22 @@ export class TrialClients {
     this.tail = new LogTail(log);
     this.send({ run, writers, log, retryMs: (writers * 1000) / TRIES_PER_SECOND });
     this.assignments++;
-    await waitFor("every writer wrote", { deadlineMs, everyMs: 25 }, () => {
+    await waitFor("every writer's first commit", { deadlineMs, everyMs: 25 }, () => {
       const wrote = new Set(
         this.entries()
           .filter(({ outcome }) => outcome === "ok")
           .map(({ writer }) => writer),
       );
-      return wrote.size === writers ? { value: undefined } : `${wrote.size} of ${writers} writers wrote`;
+      return wrote.size === writers
+        ? { value: undefined }
+        : `${wrote.size} of ${writers} writers have committed`;
     });
   }
 
   /** Returns this run's write results so far. Throws if the client process has exited. */
   entries(): readonly Entry[] {
-    if (this.child.exitCode !== null) throw new Error(`the clients ended: ${this.errorText.slice(0, 500)}`);
+    if (this.child.exitCode !== null)
+      throw new Error(`the client process exited: ${this.errorText.slice(0, 500)}`);
     return this.tail?.read() ?? [];
   }
 
@@ -93,7 +96,7 @@ export class TrialClients {
 
   /** Waits for a commit acknowledged after `since`, in epoch milliseconds. */
   awaitOk(since: number, deadlineMs: number): Promise<Entry> {
-    return waitFor("a write acknowledged", { deadlineMs, everyMs: 10 }, () => {
+    return waitFor("an acknowledged write", { deadlineMs, everyMs: 10 }, () => {
       const found = [...this.entries()]
         .slice(-64)
         .reverse()
@@ -106,9 +109,9 @@ export class TrialClients {
   async rest(): Promise<ClientTotals> {
     this.send({ run: "rest", writers: 0, log: "/dev/null" });
     const wanted = ++this.assignments;
-    const totals = await waitFor("the writers at rest", { deadlineMs: 15_000, everyMs: 10 }, () => {
+    const totals = await waitFor("the writers to stop", { deadlineMs: 15_000, everyMs: 10 }, () => {
       const found = this.totals[wanted - 1];
-      return found ? { value: found } : "some still write";
+      return found ? { value: found } : "some writers are still running";
     });
     return totals;
   }

@@ -54,7 +54,7 @@ export function parseCsv(text: string): Raw[] {
 
 function rawOf(cell: (name: string) => string): Raw {
   const pair = PAIRS.find(({ row, subject }) => rowName(row, subject) === cell("row"));
-  if (!pair) throw new Error(`no row ${cell("row")}`);
+  if (!pair) throw new Error(`unknown scenario ${cell("row")} in the CSV file`);
   const numbers = Object.entries(NUMBERS).flatMap(([name, key]) =>
     cell(name) === "" ? [] : [[key, Number(cell(name))] as const],
   );

@@ -108,12 +108,12 @@ function restore(): void {
 }
 
 async function makeFleet(names: readonly SubjectName[]): Promise<Fleet> {
-  const porpoise = await step("Porpoise: cluster shop in quorum", () => Porpoise.start());
+  const porpoise = await step("creating the Porpoise cluster", () => Porpoise.start());
   const peers = names.filter((name) => name !== "porpoise");
   const group =
     peers.length === 0
       ? undefined
-      : await step("Group Replication: three members ONLINE", () => Group.make());
+      : await step("creating the Group Replication baseline", () => Group.make());
   const own = group ? peers.map((name) => new Peer(name, group)) : [];
   const ourClients = new TrialClients(porpoise.target);
   const theirClients = own[0] && new TrialClients(own[0].target);
@@ -127,7 +127,7 @@ async function makeFleet(names: readonly SubjectName[]): Promise<Fleet> {
       await Promise.all([ourClients.end(), theirClients?.end()]);
       for (const peer of own) peer.close();
       if (keep) porpoise.close();
-      else await step("clusters removed", () => Promise.all([porpoise.remove(), group?.remove()]));
+      else await step("deleting the clusters", () => Promise.all([porpoise.remove(), group?.remove()]));
       if (keep) group?.close();
     },
   };
@@ -154,7 +154,7 @@ async function measure(plan: Plan): Promise<ReadonlySet<string>> {
     if (round.length === 0) return givenUp;
     for (const pair of round) {
       if (Date.now() > stop.at) {
-        note("stopped before all were measured; RESUME=1 goes on");
+        note("stopped before all trials had run; set RESUME=1 to continue");
         return givenUp;
       }
       if (isGivenUp(pair) || (await one(plan, pair, lastLeaderships))) continue;
@@ -171,7 +171,7 @@ async function repair({ fleet }: Plan, { subject }: Pair): Promise<boolean> {
     await fleet.subjects.get(subject)?.repair();
     return true;
   } catch (cause) {
-    note(`${subject} is given up for this run: ${errorLine(cause)}`);
+    note(`cluster ${subject} did not recover and is skipped for the rest of this run: ${errorLine(cause)}`);
     return false;
   }
 }
@@ -180,7 +180,7 @@ async function repair({ fleet }: Plan, { subject }: Pair): Promise<boolean> {
 async function one(plan: Plan, pair: Pair, lastLeaderships: Map<SubjectName, Leadership>): Promise<boolean> {
   const { fleet, raws, draw, targets } = plan;
   const subject = fleet.subjects.get(pair.subject);
-  if (!subject) throw new Error(`no subject ${pair.subject}`);
+  if (!subject) throw new Error(`unknown benchmark cluster ${pair.subject}`);
   const began = Date.now();
   try {
     const options = { row: pair.row, subject, clients: fleet.clientsOf(subject), draw, commit: plan.commit };
@@ -213,7 +213,7 @@ function tell(raws: RawFile, pair: Pair, raw: Raw, targets: Targets): void {
   const flaw =
     bad === 0 ? "" : `  LOST ${raw.lost} DIVERGENT ${raw.divergent} ELECTIONS ${raw.falseFailovers}`;
   const phases = Object.entries(raw.phasesMs ?? {}).map(([phase, ms]) => `${phase} ${Math.round(ms)}`);
-  const back = raw.backMs === undefined ? "" : `back ${seconds(raw.backMs)}, `;
+  const back = raw.backMs === undefined ? "" : `rejoined after ${seconds(raw.backMs)}, `;
   note(
     `${pairKey(pair).padEnd(46)} ${count.padStart(7)} ${String(raw.outageMs).padStart(6)} ms  ${back}cycle ${seconds(raw.cycleMs)}  ${phases.join(" ")}${flaw}`,
   );
@@ -227,16 +227,20 @@ function publish(raws: readonly Raw[], seed: number): void {
   const before = existsSync(PUBLISHED_CSV) ? parseCsv(readFileSync(PUBLISHED_CSV, "utf8")) : [];
   const fewer = rowsLost(before, raws);
   if (fewer.length === 0) publishResult("failover");
-  else note(`docs/figures keeps the longer run it has of ${fewer.join(", ")}; the pictures are in out`);
+  else
+    note(
+      `docs/figures was not updated because it has more trials of ${fewer.join(", ")}; the charts are in out/`,
+    );
   const directory = fewer.length === 0 ? FIGURES : OUT;
   writeFileSync(join(directory, "failover.csv"), csv(raws));
   for (const [file, svg] of pictures(raws)) writeFileSync(join(directory, file), svg);
   const cells = rows.map((one) => [one.row, ...[one.n, one.p50, one.p95, one.p99, one.max].map(String)]);
   for (const line of table(["ms", "n", "p50", "p95", "p99", "max"], cells, [1, 2, 3, 4, 5])) note(line);
   done(
-    `${totals.faults} faults on Porpoise, ${totals.lost} rows lost, ${totals.falseFailovers} other elections; ${path}`,
+    `Porpoise faults: ${totals.faults}; lost rows: ${totals.lost}; unexpected elections: ${totals.falseFailovers}; results: ${path}`,
   );
-  if (totals.lost + totals.divergent > 0) throw new Error("acknowledged rows are missing, or members differ");
+  if (totals.lost + totals.divergent > 0)
+    throw new Error("acknowledged rows are missing, or the members' data differs");
 }
 
 main()

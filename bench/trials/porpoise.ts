@@ -98,7 +98,7 @@ export class Porpoise implements Subject {
 
   async prepare(fault: TrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
     const pod = (await readPods(this.ref)).find(({ instance }) => instance === primary);
-    if (!pod) throw new Error(`no pod of ${primary}`);
+    if (!pod) throw new Error(`the pod of instance ${primary} was not found`);
     this.deleted = ENDS_THE_POD.includes(fault) ? pod.uid : undefined;
     if (fault === "transfer") return prepareTransfer(this.ref, pod);
     if (fault === "clients-cut") return () => cutClients(this.target, pod.ip ?? "");
@@ -119,36 +119,42 @@ export class Porpoise implements Subject {
     const metadata = { namespace, name: `restart-${at}` };
     const operation = { apiVersion: "porpoise.dev/v1", kind: "MySQLOperation", metadata, spec };
     await kube().create(operation);
-    await waitFor("the primary's turn to restart", { deadlineMs: READY_MS, everyMs: 100 }, () =>
-      this.slice.addresses.includes(ip) ? "the Service still leads to it" : { value: undefined },
+    await waitFor("the rolling restart to reach the primary", { deadlineMs: READY_MS, everyMs: 100 }, () =>
+      this.slice.addresses.includes(ip) ? "the Service still routes to the primary" : { value: undefined },
     );
     return { at };
   }
 
   async awaitSuccessor(before: Leadership, faultAt: number, deadlineMs: number): Promise<Leadership> {
     const pods = await readPods(this.ref);
-    const found = await waitFor("a primary of a new term", { deadlineMs, everyMs: 100 }, async () => {
-      const primary = primaryOf({ members: await readMembers(pods, 500) });
-      return primary && primary.term > before.term ? { value: primary } : `still term ${before.term}`;
-    });
+    const found = await waitFor(
+      "a primary to be elected in a new term",
+      { deadlineMs, everyMs: 100 },
+      async () => {
+        const primary = primaryOf({ members: await readMembers(pods, 500) });
+        return primary && primary.term > before.term ? { value: primary } : `still term ${before.term}`;
+      },
+    );
     const { name, term, lastFailover } = found;
     if (lastFailover?.term === term && Date.parse(lastFailover.at) < faultAt)
-      throw new UnexplainedElection(`${name} took over before the fault: ${lastFailover.reason}`);
+      throw new UnexplainedElection(
+        `${name} became the primary before the fault was injected: ${lastFailover.reason}`,
+      );
     return { primary: name, term };
   }
 
   async awaitBack(instance: string, deadlineMs: number): Promise<void> {
-    await waitFor(`${instance} in quorum again`, { deadlineMs, everyMs: BACK_LOOK_MS }, async () => {
+    await waitFor(`${instance} to rejoin the quorum`, { deadlineMs, everyMs: BACK_LOOK_MS }, async () => {
       const pods = await readPods(this.ref);
-      if (pods.some(({ uid }) => uid === this.deleted)) return "its former pod is still there";
+      if (pods.some(({ uid }) => uid === this.deleted)) return "the deleted pod still exists";
       const members = await readMembers(pods, 500);
       const [own, primary] = [members.get(instance), primaryOf({ members })];
-      if (!primary) return "nobody is primary";
+      if (!primary) return "there is no primary";
       // A former primary that has not noticed the failover also reports ready, but with a lower term.
       const back = own?.ready === true && own.term === primary.term && own.role === "replica";
       return back || own?.name === primary.name
         ? { value: undefined }
-        : (own?.phase ?? "its agent is silent");
+        : (own?.phase ?? "the agent does not respond");
     });
   }
 
@@ -184,16 +190,16 @@ const CALM_MS = 10_000;
 /** Waits until no term or agent process has changed for `STABLE_MS`. Throws on timeout. */
 async function awaitCalm(ref: ClusterRef): Promise<void> {
   let seen = { shape: "", since: 0 };
-  await waitFor("no renewal under way", { deadlineMs: READY_MS, everyMs: 500 }, async () => {
+  await waitFor("agent restarts to finish", { deadlineMs: READY_MS, everyMs: 500 }, async () => {
     const members = await readMembers(await readPods(ref));
     const shape = [...members].map(([name, { term, pid }]) => `${name} ${term} ${pid?.agent}`).join();
     if (shape !== seen.shape) seen = { shape, since: Date.now() };
-    return Date.now() - seen.since > CALM_MS ? { value: undefined } : `changed lately: ${shape}`;
+    return Date.now() - seen.since > CALM_MS ? { value: undefined } : `changed recently: ${shape}`;
   });
 }
 
 function awaitQuorum(ref: ClusterRef, deadlineMs: number): Promise<Leadership> {
-  return waitFor("three members in quorum", { deadlineMs, everyMs: 100 }, async () => {
+  return waitFor("all three members to join the quorum", { deadlineMs, everyMs: 100 }, async () => {
     const pods = await readPods(ref);
     const endpoint = (service: "primary" | "replicas"): Promise<Endpoint> =>
       readEndpoint(ref, service).catch((): Endpoint => ({ addresses: [] }));
@@ -204,7 +210,7 @@ function awaitQuorum(ref: ClusterRef, deadlineMs: number): Promise<Leadership> {
     ]);
     const trouble = missing({ pods, members, primary, replicas });
     const leader = primaryOf({ members });
-    if (trouble !== undefined || !leader) return trouble ?? "nobody is primary";
+    if (trouble !== undefined || !leader) return trouble ?? "there is no primary";
     return { value: { primary: leader.name, term: leader.term } };
   });
 }
@@ -219,19 +225,20 @@ export function missing({
   primary,
   replicas,
 }: Pick<View, "pods" | "members" | "primary" | "replicas">): string | undefined {
-  if (pods.length !== INSTANCES || pods.some(({ deleting }) => deleting)) return `${pods.length} pods exist`;
-  if (members.size !== INSTANCES) return `${members.size} agents answer`;
+  if (pods.length !== INSTANCES || pods.some(({ deleting }) => deleting))
+    return `expected ${INSTANCES} pods with none terminating; found ${pods.length}`;
+  if (members.size !== INSTANCES) return `${members.size} of ${INSTANCES} agents respond`;
   const leader = primaryOf({ members });
-  if (!leader) return "nobody is primary";
+  if (!leader) return "there is no primary";
   const voters = leader.configuration?.voters.length ?? 0;
-  if (voters !== INSTANCES) return `${voters} instances vote`;
+  if (voters !== INSTANCES) return `${voters} of ${INSTANCES} instances are voters`;
   const late = [...members.values()].find(
     ({ ready, term, errant, lagMs = 0 }) =>
       !ready || term !== leader.term || errant !== "" || lagMs > LAG_MAX_MS,
   );
   if (late) return `${late.name}: ${late.phase}`;
   if ([...primary.addresses].sort().join() !== writersOf(leader, pods).join())
-    return "the Service leads elsewhere";
+    return "the Service does not route to the primary";
   // A replica that returns to its Service just after the fault would delay the primary's endpoint update (see
   // ENDPOINT_SETTLE_MS in trial.ts).
   return replicas.addresses.length === INSTANCES - 1 ? undefined : "a replica is not in its Service yet";
@@ -272,7 +279,7 @@ async function prepareTransfer(ref: ClusterRef, pod: PodView): Promise<() => Pro
       const at = Date.now();
       const { status, body } = await ask();
       if (status < 300) return { at };
-      if (tries === 20) throw new Error(`the transfer was refused: ${body}`);
+      if (tries === 20) throw new Error(`the agent rejected the switchover: ${body}`);
       await sleep(100);
     }
   };
