@@ -9,7 +9,7 @@ import {
   type TrialName,
 } from "./rows";
 
-/** Plays all rounds; returns the order of incidents. */
+/** Schedules all rounds and returns the trials in order. */
 function play(rows: readonly TrialName[], targets: Targets): string[] {
   const counts = new Map<string, number>();
   const settings: string[] = [];
@@ -24,7 +24,7 @@ function play(rows: readonly TrialName[], targets: Targets): string[] {
   throw new Error("no end");
 }
 
-test("everybody takes turns, row by row", () => {
+test("trials of a scenario alternate between the clusters", () => {
   expect(play(["sigstop"], { porpoise: 2, tuned: 2, default: 2 })).toEqual([
     "sigstop",
     "group-replication-tuned/sigstop",
@@ -35,30 +35,30 @@ test("everybody takes turns, row by row", () => {
   ]);
 });
 
-test("who wants fewer is spread over the whole run, and each gets exactly what it wants", () => {
+test("a cluster with fewer trials has them spread over the run, and every cluster gets its exact count", () => {
   const settings = play(["sigstop", "partition"], { porpoise: 100, tuned: 10 });
   const at = settings.flatMap((name, i) => (name === "group-replication-tuned/partition" ? [i] : []));
   expect(at).toHaveLength(10);
   expect(settings.filter((name) => name === "sigstop")).toHaveLength(100);
   expect(settings).toHaveLength(220);
-  // Never two of them within a fifteenth of the run, and the last not before its last fifth.
+  // The trials are at least a fifteenth of the run apart, and the last falls in about the final fifth.
   for (const [i, position] of at.entries())
     if (i > 0) expect(position - (at[i - 1] ?? 0)).toBeGreaterThan(14);
   expect(at.at(-1)).toBeGreaterThan(170);
 });
 
-test("a drain and a rolling restart are Porpoise's alone", () => {
+test("node drains and rolling restarts are scheduled only for Porpoise", () => {
   expect(play(["node-drained", "rolling-restart"], { porpoise: 1, tuned: 1 })).toEqual([
     "node-drained",
     "rolling-restart",
   ]);
 });
 
-test("what was measured before is not measured again", () => {
+test("completed trials are not scheduled again", () => {
   expect(nextRound(["sigstop"], { porpoise: 3 }, () => 3)).toEqual([]);
 });
 
-test("ROWS and PEERS as a person writes them", () => {
+test("parses ROWS and PEERS and rejects unknown values", () => {
   expect(chosenRows("")).toEqual(TRIAL_NAMES);
   expect(chosenRows("partition, mysqld-sigkill")).toEqual(["mysqld-sigkill", "partition"]);
   expect(chosenRows("ex-primary-back")).toEqual(["mysqld-sigkill-8-writers"]);

@@ -1,16 +1,21 @@
-/** The rows that are measured: each a fault under so many writers, on each subject; and their order. Pure. */
+/** Defines the failover scenarios, each a fault with a number of writers, and schedules their trials. */
 import type { PodFault } from "../../testkit/faults/inject";
 
-/** Porpoise, and Group Replication of the same MySQL with two sets of settings (bench/group). */
+/** Porpoise, and Group Replication on the same MySQL version with two settings profiles (bench/group). */
 export const SUBJECTS = ["porpoise", "tuned", "default"] as const;
 export type SubjectName = (typeof SUBJECTS)[number];
 
-/** The faults that every subject can have. */
+/** The faults that apply to both Porpoise and the baselines. */
 export type CommonFault = PodFault | "transfer";
 
-/** For a group either is a hand-over by a person, then a deletion: its row is `pod-deleted`. */
+/**
+ * With Group Replication, both amount to a manual switchover and a pod deletion, which `pod-deleted`
+ * measures.
+ */
 const REPLACEMENTS = ["node-drained", "rolling-restart"] as const;
-/** With `clients-cut` the primary stays: what the clients then need, they need after every hand-over. */
+/**
+ * `clients-cut` keeps the primary, and so measures the reconnection time that is part of every switchover.
+ */
 const OUR_FAULTS = [...REPLACEMENTS, "clients-cut"] as const;
 export type TrialFault = CommonFault | (typeof OUR_FAULTS)[number];
 
@@ -23,9 +28,7 @@ export interface Trial {
   readonly writers: number;
 }
 
-/**
- * Each row of the published figures that has a fault of its own. With one writer the cluster is almost idle.
- */
+/** The scenarios, keyed by their published row names. With one writer, the cluster is almost idle. */
 export const TRIALS = {
   "mysqld-sigkill": { fault: "mysqld-sigkill", writers: 1 },
   "mysqld-sigkill-8-writers": { fault: "mysqld-sigkill", writers: 8 },
@@ -42,15 +45,15 @@ export const TRIALS = {
 export type TrialName = keyof typeof TRIALS;
 export const TRIAL_NAMES = Object.keys(TRIALS) as TrialName[];
 
-/** How long the former primary was away; measured in the incidents of another row. */
+/** The row for the former primary's rejoin time, which is measured during the trials of another scenario. */
 export const COMEBACK = { row: "ex-primary-back", of: "mysqld-sigkill-8-writers" } as const;
 
-/** The name of a row in docs/figures/failover.json. */
+/** Returns the name of a row in docs/figures/failover.json. */
 export function rowName(row: string, subject: SubjectName): string {
   return subject === "porpoise" ? row : `group-replication-${subject}/${row}`;
 }
 
-/** One incident to come. */
+/** A scenario (`row`) to run on a cluster (`subject`). */
 export interface Pair {
   readonly row: TrialName;
   readonly subject: SubjectName;
@@ -58,7 +61,9 @@ export interface Pair {
 
 export const pairKey = ({ row, subject }: Pair): string => rowName(row, subject);
 
-/** `ROWS` as a person writes it: names with commas; empty is all. @throws for a name that is none. */
+/**
+ * Parses `ROWS`, a comma-separated list of scenarios. An empty list selects all. Throws for an unknown name.
+ */
 export function chosenRows(text: string): TrialName[] {
   const words = text.split(",").map((word) => word.trim());
   const known = words.filter((word) => word !== "").map(rowFor);
@@ -71,7 +76,7 @@ function rowFor(word: string): TrialName {
   return row;
 }
 
-/** `PEERS`: what Porpoise is compared with. @throws for another word. */
+/** Parses `PEERS`, and returns Porpoise and the selected baselines. Throws for an unknown value. */
 export function chosenSubjects(text: string): SubjectName[] {
   if (text === "" || text === "all") return [...SUBJECTS];
   if (text === "none") return ["porpoise"];
@@ -79,13 +84,13 @@ export function chosenSubjects(text: string): SubjectName[] {
   throw new Error(`PEERS is none, tuned, default or all; got ${text}`);
 }
 
-/** Incidents wanted per row, of each subject. */
+/** The number of trials to run per scenario on each cluster. */
 export type Targets = Readonly<Partial<Record<SubjectName, number>>>;
 
 /**
- * One round of incidents: every row once on each subject, in turn. A subject with fewer incidents than the
- * others is left out of some rounds, evenly, so that other load on the machine affects all subjects alike.
- * Empty when nothing is left to do.
+ * Schedules each scenario once on each cluster. A cluster that needs fewer trials skips rounds at even
+ * intervals, so that background load affects all clusters equally. Returns an empty list when all trials have
+ * run.
  */
 export function nextRound(
   rows: readonly TrialName[],
@@ -102,6 +107,7 @@ export function nextRound(
   const open = pairs.filter((pair) => share(pair) < 1);
   if (open.length === 0) return [];
   const least = Math.min(...open.map(share));
-  // Those not further than one incident of the busiest subject ahead of the one that is furthest behind.
+  // Selects those less than one step ahead of the slowest. A step is one trial of the cluster with the most
+  // trials.
   return open.filter((pair) => share(pair) < least + 1 / most - 1e-9);
 }

@@ -1,7 +1,4 @@
-/**
- * When an EndpointSlice changed, as a watcher of the API server learns it: what kube-proxy learns, at that
- * moment.
- */
+/** Records when a watch delivers each EndpointSlice change, which is also when kube-proxy learns of it. */
 import { KubeConfig, Watch } from "@kubernetes/client-node";
 import { paths } from "../../sandbox/config";
 import { sleep } from "../../testkit/waits";
@@ -11,12 +8,12 @@ interface Slice {
 }
 
 export interface Sighting {
-  /** Epoch, ms. */
+  /** Time in epoch milliseconds. */
   readonly at: number;
   readonly addresses: readonly string[];
 }
 
-/** Follows one slice until it is closed; after a broken watch a new one follows. */
+/** Watches one EndpointSlice until closed, and reconnects if the watch breaks. */
 export class SliceWatch {
   private readonly seen: Sighting[] = [];
   private abort: AbortController | undefined;
@@ -29,17 +26,17 @@ export class SliceWatch {
     void this.follow();
   }
 
-  /** The first sighting of an address after a moment, if there was one. */
+  /** Returns the first observation at or after `since` that includes the address. */
   firstOf(address: string, since: number): Sighting | undefined {
     return this.seen.find(({ at, addresses }) => at >= since && addresses.includes(address));
   }
 
-  /** When it was last seen to change (epoch, ms); 0 before the first sighting. */
+  /** The time of the last change in epoch milliseconds, or 0 before the first observation. */
   get changedAt(): number {
     return this.seen.at(-1)?.at ?? 0;
   }
 
-  /** Where it leads, as last seen. */
+  /** The most recently observed addresses. */
   get addresses(): readonly string[] {
     return this.seen.at(-1)?.addresses ?? [];
   }

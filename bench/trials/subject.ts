@@ -1,46 +1,50 @@
-/** What is measured: a cluster of three behind one Service. */
+/** The interface that failover trials use to control a three-member cluster behind a Service. */
 import type { DataCopy } from "../../testkit/clients/member";
 import type { Leadership } from "../../testkit/faults/incident";
 import type { InjectedFault } from "../../testkit/faults/names";
 import type { Mark } from "./phases";
 import type { SubjectName, TrialFault } from "./rows";
 
-/** What the clients need to reach it. */
 export interface Target {
   readonly host: string;
   readonly user: string;
   readonly password: string;
   readonly database: string;
-  /** PEM; the servers' certificates are signed by it. */
+  /** The CA that signed the server certificates, in PEM format. */
   readonly ca: string;
 }
 
-/** How often is asked whether a member is back: more often would take the CPU that it needs for that. */
+/** Polling more often would take CPU from the member that is rejoining. */
 export const BACK_LOOK_MS = 250;
 
-/** An election that no fault explains: it is counted, and the trial has no figure. */
+/** Reports an election that no fault caused. It is counted, and the trial gets no outage time. */
 export class UnexplainedElection extends Error {}
 
 export interface Subject {
   readonly name: SubjectName;
   readonly target: Target;
-  /** Three members in quorum and caught up, the Service leads to the primary. @throws Overdue. */
+  /**
+   * Waits until all members are in the quorum and caught up, and the Service routes to the primary. Throws on
+   * timeout.
+   */
   awaitWhole(deadlineMs: number): Promise<Leadership>;
-  /** When an endpoint of its Services changed last (epoch, ms). */
+  /** Returns when an endpoint of the cluster's Services last changed, in epoch milliseconds. */
   changedAt(): number;
-  /** Looks up all that the fault needs; the returned function injects it. */
+  /** Does the lookups for a fault in advance, and returns a function that injects it. */
   prepare(fault: TrialFault, primary: string): Promise<() => Promise<InjectedFault>>;
-  /** Waits for a later primary. @throws Overdue; UnexplainedElection when it took over before the fault. */
+  /**
+   * Throws on timeout, and throws UnexpectedElectionError if the new primary was elected before the fault.
+   */
   awaitSuccessor(before: Leadership, faultAt: number, deadlineMs: number): Promise<Leadership>;
   /**
-   * The former primary is in quorum again; does what the subject leaves to its administrator. @throws
-   * Overdue.
+   * Waits until the former primary has rejoined, performing any manual steps that requires. Throws on
+   * timeout.
    */
   awaitBack(instance: string, deadlineMs: number): Promise<void>;
-  /** The phases of the succession since `since` (epoch, ms), in order. */
+  /** Returns the failover's phase boundaries after `since` (epoch milliseconds), in order. */
   marks(since: number, after: Leadership): Promise<readonly Mark[]>;
-  /** Every member's copy of the data of a run. */
+  /** Reads the data of a run from every member. */
   copies(run: string, options: { readonly checksums: boolean }): Promise<DataCopy[]>;
-  /** Makes the cluster whole after a trial that failed. */
+  /** Restores the cluster to health after a failed trial. */
   repair(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** One incident on one subject, from three members in quorum to three members in quorum. */
+/** Runs one failover trial, which starts and ends with a healthy cluster. */
 import { longestSilence, silencePerWriter } from "../../testkit/clients/outage";
 import { judge, type Verdict, type Written } from "../../testkit/clients/verdict";
 import { sleep, waitFor } from "../../testkit/waits";
@@ -11,20 +11,23 @@ import type { Subject } from "./subject";
 import type { Leadership } from "../../testkit/faults/incident";
 import type { InjectedFault } from "../../testkit/faults/names";
 
-/** A default Group Replication needs 22 s to elect. */
+/** Group Replication with default settings takes 22 s to elect a primary. */
 const SUCCESSION_MS = 90_000;
 const WHOLE_MS = 180_000;
 const VERDICT_MS = 30_000;
-/** Clients write this long before the fault, with a random part, so that no timer is in step with it. */
+/**
+ * Clients write for this long before the fault. The random part keeps faults from synchronising with any
+ * timer.
+ */
 const WARM_MS = { least: 150, spread: 600 };
 /**
- * kube-proxy applies changes of endpoints at most once a second. A fault so soon after the recovery from the
- * last one would be measured as slower by up to two such periods.
+ * kube-proxy applies endpoint changes at most once per second. A fault injected sooner after the previous
+ * recovery would appear up to two seconds slower.
  */
 const CALM_MS = 2_100;
 /**
- * Nobody is asked anything until a planned hand-over is over: that would take a fifth of the CPU, in a gap
- * that is bound by it. Other faults are undone as soon as a successor is seen.
+ * Polling pauses during a switchover, which is CPU-bound, because it would use a fifth of the CPU. Other
+ * faults are reverted as soon as a new primary is observed.
  */
 const QUIET_MS = 1_200;
 const PLANNED: readonly TrialFault[] = ["transfer", "clients-cut", ...ENDS_THE_POD];
@@ -33,22 +36,18 @@ export interface TrialOptions {
   readonly row: TrialName;
   readonly subject: Subject;
   readonly clients: TrialClients;
-  /** Numbers in [0, 1). */
+  /** Returns a random number in [0, 1). */
   readonly draw: () => number;
   readonly commit: string;
 }
 
-/** The result of a trial. */
 export interface Done {
   readonly raw: Raw;
   readonly before: Leadership;
   readonly after: Leadership;
 }
 
-/**
- * Injects the fault, waits until the cluster is whole, and judges the data. @throws Overdue, with what did
- * not come.
- */
+/** Injects the fault, waits for the cluster to recover and verifies the data. Throws if a step times out. */
 export async function trial(options: TrialOptions): Promise<Done> {
   const { row, subject, clients, draw } = options;
   const { fault, writers } = TRIALS[row];
@@ -88,7 +87,7 @@ export async function trial(options: TrialOptions): Promise<Done> {
   return { raw, before, after: end };
 }
 
-/** Those that take turns: a change of one's Services holds up those of the others. */
+/** All clusters in the run. An endpoint change in one of them delays kube-proxy's updates for the others. */
 const subjects = new Set<Subject>();
 
 async function awaitCalm(subject: Subject): Promise<void> {
@@ -107,8 +106,8 @@ interface Followed {
 }
 
 /**
- * Waits until a client has written to the new primary, ends the fault, and waits until the former primary is
- * back.
+ * Waits until a client has written to the new primary, reverts the fault, and waits for the former primary to
+ * rejoin.
  */
 async function follow(
   { row, subject, clients }: TrialOptions,
@@ -149,8 +148,8 @@ async function measures({ clients }: TrialOptions, { at, backAt, marks }: Follow
 }
 
 /**
- * Each acknowledged row of the run is on each member, and their GTID sets agree; with `checksums` all tables,
- * too.
+ * Checks that every member has every acknowledged row and the same GTID set. With `checksums`, also compares
+ * all tables.
  */
 export async function verdict(
   subject: Subject,
@@ -161,7 +160,7 @@ export async function verdict(
   const probe = async (): Promise<{ value: Verdict } | string> => {
     const before = last;
     last = judge(await subject.copies(written[0]?.run ?? "", { checksums }), written);
-    // What members that agree have lacked twice will not come any more.
+    // If the members agree and rows are missing in two consecutive checks, those rows are lost.
     const isFinal =
       last.lost.length === 0 || (before?.divergent.length === 0 && before.lost.length === last.lost.length);
     return isFinal && last.divergent.length === 0
