@@ -21,7 +21,7 @@ function play(rows: readonly TrialName[], targets: Targets): string[] {
       settings.push(pairKey(pair));
     }
   }
-  throw new Error("no end");
+  throw new Error("the schedule did not finish within 1000 rounds");
 }
 
 test("trials of a scenario alternate between the clusters", () => {
@@ -62,7 +62,7 @@ test("parses ROWS and PEERS and rejects unknown values", () => {
   expect(chosenRows("")).toEqual(TRIAL_NAMES);
   expect(chosenRows("partition, mysqld-sigkill")).toEqual(["mysqld-sigkill", "partition"]);
   expect(chosenRows("ex-primary-back")).toEqual(["mysqld-sigkill-8-writers"]);
-  expect(() => chosenRows("sigkil")).toThrow("no row sigkil");
+  expect(() => chosenRows("sigkil")).toThrow("unknown scenario sigkil");
   expect(chosenSubjects("tuned")).toEqual(["porpoise", "tuned"]);
-  expect(() => chosenSubjects("both")).toThrow("PEERS is none");
+  expect(() => chosenSubjects("both")).toThrow("PEERS must be none");
 });

@@ -72,7 +72,7 @@ export function chosenRows(text: string): TrialName[] {
 
 function rowFor(word: string): TrialName {
   const row = word === COMEBACK.row ? COMEBACK.of : TRIAL_NAMES.find((name) => name === word);
-  if (row === undefined) throw new Error(`no row ${word}; there are ${TRIAL_NAMES.join(", ")}`);
+  if (row === undefined) throw new Error(`unknown scenario ${word}; choose from ${TRIAL_NAMES.join(", ")}`);
   return row;
 }
 
@@ -81,7 +81,7 @@ export function chosenSubjects(text: string): SubjectName[] {
   if (text === "" || text === "all") return [...SUBJECTS];
   if (text === "none") return ["porpoise"];
   if (text === "tuned" || text === "default") return ["porpoise", text];
-  throw new Error(`PEERS is none, tuned, default or all; got ${text}`);
+  throw new Error(`PEERS must be none, tuned, default or all; got ${text}`);
 }
 
 /** The number of trials to run per scenario on each cluster. */

@@ -92,7 +92,7 @@ const subjects = new Set<Subject>();
 
 async function awaitCalm(subject: Subject): Promise<void> {
   subjects.add(subject);
-  await waitFor("endpoints at rest", { deadlineMs: WHOLE_MS, everyMs: 50 }, () => {
+  await waitFor("the Service endpoints to stop changing", { deadlineMs: WHOLE_MS, everyMs: 50 }, () => {
     const restMs = Date.now() - Math.max(...[...subjects].map((one) => one.changedAt()));
     return restMs >= CALM_MS ? { value: undefined } : `changed ${restMs} ms ago`;
   });
@@ -136,7 +136,11 @@ async function measures({ clients }: TrialOptions, { at, backAt, marks }: Follow
   const window = { from: at, to: Date.now() };
   const outage = longestSilence(entries, window);
   const backMs = backAt - at;
-  if (!outage) return Promise.resolve({ backMs, failed: "no client wrote before, or none after" });
+  if (!outage)
+    return Promise.resolve({
+      backMs,
+      failed: "cannot measure the outage: it needs an acknowledged write both before and after the fault",
+    });
   const first = entries.find((entry) => entry.at === outage.firstOkAt && entry.outcome === "ok");
   const own = first === undefined ? [] : clientMarks(clients.connections(), first);
   return {
@@ -167,9 +171,9 @@ export async function verdict(
       ? { value: last }
       : `${last.lost.length} rows missing, ${last.divergent.join("; ")}`;
   };
-  return waitFor("all members equal", { deadlineMs: VERDICT_MS, everyMs: 50 }, probe).catch(
+  return waitFor("all members to have the same data", { deadlineMs: VERDICT_MS, everyMs: 50 }, probe).catch(
     (cause: unknown) => {
-      if (!last) throw new Error(`no verdict: ${errorLine(cause)}`, { cause });
+      if (!last) throw new Error(`failed to verify the data: ${errorLine(cause)}`, { cause });
       return last;
     },
   );
