@@ -50,8 +50,10 @@ async function main(): Promise<void> {
     await step("waiting for the cluster to become healthy", () =>
       awaitHealthy(CLUSTER, { deadlineMs: WHOLE_MS }),
     );
-    // The CRD keeps its path across releases, whereas source folders move.
-    const hasProxy = readFileSync(join(old, "crds/mysqlcluster.yaml"), "utf8").includes("haproxy");
+    // Release 0.3.0 introduced proxies. Later releases keep their code in the network capability.
+    const hasProxy = ["proxy", "network/proxy"].some((folder) =>
+      existsSync(join(old, "capabilities", folder)),
+    );
     if (hasProxy) await step("adding HAProxy to the cluster", addProxy);
     await upgrade(hasProxy);
   } finally {
