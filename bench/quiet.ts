@@ -2,6 +2,7 @@
  * `make bench-quiet MINUTES=30`: checks that an idle cluster holds no elections, and measures its CPU and
  * memory usage. Writes out/quiet.json.
  */
+import { formatCount } from "../lib/formatCount";
 import { awaitHealthy, type ClusterRef } from "../testkit/cluster/read";
 import { applyExample } from "../testkit/cluster/create";
 import { leadershipOf } from "../testkit/faults/incident";

@@ -2,7 +2,7 @@
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
 import { kube } from "../../testkit/cluster/read";
 import type { KubeObject } from "../../kube/objects";
-import { ADMIN_USER, DATABASE, PORT, type GroupRef } from "./config";
+import { ADMIN_USER, PORT, type GroupRef } from "./config";
 import { podLabels } from "./manifests";
 
 export interface Pod {
@@ -85,5 +85,3 @@ export class Member {
     return connection;
   }
 }
-
-export { DATABASE };

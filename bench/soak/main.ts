@@ -3,6 +3,7 @@
  * percentage (LEDGER=1 records its schedules). No fault is injected, so there must be no election, and every
  * acknowledged row must reach every instance. Writes out/soak.json.
  */
+import { formatCount } from "../../lib/formatCount";
 import { awaitHealthy, type ClusterRef } from "../../testkit/cluster/read";
 import { applyExample } from "../../testkit/cluster/create";
 import { leadershipOf } from "../../testkit/faults/incident";
