@@ -3,7 +3,7 @@
  * rolled back.
  */
 import { open } from "node:fs/promises";
-import { EVENT, EVENT, eventHeader, gtidOf, gtidText, HEADER_BYTES } from "../../../api/mysql/binlog";
+import { EVENT, eventHeader, gtidOf, gtidText, HEADER_BYTES } from "../../../api/mysql/binlog";
 import {
   isAboutOwnAccounts,
   OF_ONE_CLUSTER,

@@ -3,7 +3,7 @@
  * exactly.
  */
 import { expect, test } from "vitest";
-import { EVENT, EVENT, HEADER_BYTES } from "../../../api/mysql/binlog";
+import { EVENT, HEADER_BYTES } from "../../../api/mysql/binlog";
 import { countGtid } from "../../../api/mysql/gtid";
 import { Sorter } from "./extra";
 import { turned } from "./turn";
