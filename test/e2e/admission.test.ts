@@ -35,41 +35,47 @@ const BAD: readonly { readonly kind: string; readonly spec: object; readonly say
     // One response reports all problems.
     says: [
       "denied the request",
-      "spec.version: not known; got 9.8. Known: 8.0, 8.4, 9.7.",
-      "spec.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
+      "spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7.",
+      "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
     ],
   },
   {
     kind: "MySQLUser",
     spec: { cluster: "shop", grants: [{ scope: "*.*", privileges: ["SUPER"] }] },
-    says: ["spec.grants[0].privileges: can defeat fencing; got SUPER. Use preset: admin."],
+    says: [
+      "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got SUPER. Use preset: admin.",
+    ],
   },
   {
     kind: "MySQLDatabase",
     spec: { cluster: "shop", name: "mysql" },
     says: [
-      "spec.name: reserved; got mysql. Avoid mysql, sys, information_schema, performance_schema and porpoise*.",
+      "spec.name: the name is reserved; got mysql. Avoid mysql, sys, information_schema, performance_schema and porpoise*.",
     ],
   },
   {
     kind: "MySQLBackup",
     spec: { cluster: "shop", databases: ["app"] },
-    says: ["spec.databases: needs method dump; got clone. Remove it, or set method: dump."],
+    says: ["spec.databases: requires method dump; got clone. Remove it, or set method: dump."],
   },
   {
     kind: "MySQLBackupSchedule",
     spec: { cluster: "shop", schedule: "30 2 * * *", timeZone: "Europe/Berlim" },
-    says: ["spec.timeZone: not known; got Europe/Berlim. Write it as Europe/Berlin."],
+    says: ["spec.timeZone: unknown time zone; got Europe/Berlim. Use a value such as Europe/Berlin."],
   },
   {
     kind: "MySQLRestore",
     spec: { cluster: "shop", backup: "nightly" },
-    says: ['spec.confirm: replaces the data of running cluster shop; got "". Set confirm: shop.'],
+    says: [
+      'spec.confirm: confirmation is required to replace the data of running cluster shop; got "". Set confirm: shop.',
+    ],
   },
   {
     kind: "MySQLOperation",
     spec: { cluster: "shop", type: "promote" },
-    says: ["spec.type: shop follows nobody; got promote. Name one with replicaOf."],
+    says: [
+      "spec.type: shop is not a replica cluster; got promote. Choose a cluster that has spec.replicaOf.",
+    ],
   },
 ];
 
@@ -109,7 +115,7 @@ test("a cluster with deletion protection cannot be deleted", async () => {
     const text = await refusal(
       kubectl(["-n", NAMESPACE, "delete", "mysqlcluster", "shop", "--wait=false", "--dry-run=server"]),
     );
-    expect(text).toContain("shop is protected: not deleted. Set spec.deletion.protect: false first.");
+    expect(text).toContain("shop has deletion protection enabled. Set spec.deletion.protect: false first.");
   } finally {
     await patchSpec(SHOP, { deletion: { protect: false } });
   }

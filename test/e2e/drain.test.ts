@@ -25,7 +25,7 @@ scenario("draining the primary's node causes a switchover, and the member return
       incident(SHOP, writers, FAULTS["node-drained"]),
       evictedPrimary(),
     ]);
-    expect(said).toContain("it hands over 15 s after that (failover.drainDelay)");
+    expect(said).toContain("the switchover is delayed by 15 s (failover.drainDelay)");
     await expectFailover("node-drained", one);
     expect(await firstTakeover(SHOP, at)).toBe("SwitchedOver");
     // Writes were blocked first, so there were no unacknowledged transactions to discard.

@@ -35,7 +35,7 @@ describe("the change plan", () => {
       expect(lines).toEqual([
         "plan: online: config.max_connections default -> 177 on 3 instances",
         `plan: restart: ${order.join(", ")} (config.innodb_page_cleaners)`,
-        "plan: write gap: about 0.1 s at the switchover, seldom over 0.3 s",
+        "plan: write downtime: about 0.1 s at the switchover, rarely over 0.3 s",
       ]);
       expect((await readCluster(SHOP))?.metadata.generation).toBe(metadata?.generation);
       const at = Date.now();
@@ -50,7 +50,7 @@ describe("the change plan", () => {
       noteGap("the plan's switchover", writers, at);
       const events = await readEvents(SHOP, at - 1_000);
       const restarts = events.filter(({ reason }) => reason === "Restarted");
-      const names = restarts.map(({ message }) => /^Restarts (\S+):/.exec(message)?.[1]);
+      const names = restarts.map(({ message }) => /^Restarting (\S+):/.exec(message)?.[1]);
       expect(names).toEqual(order.filter((step) => step !== "switchover"));
       const switchovers = events.filter(({ reason }) => /^(SwitchedOver|FailedOver)$/.test(reason));
       const scenario = events.map(({ message }) => message).join("\n");

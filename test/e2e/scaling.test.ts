@@ -18,8 +18,8 @@ scenario("scaling from 3 to 4 instances and back loses no row and retains the vo
     await awaitMembers(SHOP, { members: instancesOf(SHOP, 3) });
     noteGap("scale 4 -> 3", writers, back);
     const told = (await readEvents(SHOP, back - 1_000)).map(({ message }) => message);
-    expect(told.filter((message) => message.includes(" is removed"))).toEqual([
-      expect.stringMatching(/^shop-3 is removed: nobody counts on it any more/),
+    expect(told.filter((message) => message.startsWith("Removed "))).toEqual([
+      expect.stringMatching(/^Removed shop-3 from the cluster\./),
     ]);
     expect(await claimsOf(SHOP)).toContain("persistentvolumeclaim/data-shop-3-0");
   }),

@@ -136,6 +136,6 @@ export async function lose(
   // The link pod's open connections would deliver the remaining transactions once the network heals.
   await kubectl(["-n", follower.namespace, "delete", "pod", pod, "--grace-period=0", "--force"]);
   await healPod(link).catch(() => undefined);
-  expect((await typed(follower, "promote", "--forced")).said).toContain("What may be lost");
+  expect((await typed(follower, "promote", "--forced")).said).toContain("Possible data loss");
   await done(follower, "promote", "--forced", "--accept-data-loss");
 }

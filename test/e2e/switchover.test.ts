@@ -14,7 +14,9 @@ scenario("a switchover operation changes the primary and records its requester a
       text.replace("to: shop-0", `to: ${to}`),
     );
     noteGap("MySQLOperation switchover", writers, at);
-    expect(status?.result).toMatch(new RegExp(`^${primary} -> ${to} in term \\d+; open \\d`));
+    expect(status?.result).toMatch(
+      new RegExp(`^Switched over from ${primary} to ${to} in term \\d+\\. Writes resumed \\d`),
+    );
     expect(metadata.annotations?.["porpoise.dev/requested-by"]).toBeTruthy();
     expect(leadershipOf(await wholeShop()).primary).toBe(to);
   }),

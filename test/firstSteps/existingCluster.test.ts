@@ -64,7 +64,7 @@ test("the quickstart fails over on a node with 2 CPUs and 4 GiB that also runs t
   await limitCapacity({ milliCpu: 1_050, memoryMiB: 3_400 });
   const output = await user.type(quickstart);
   console.log(output);
-  expect(output).toMatch(/all \d{2,} acknowledged rows are on all 3 instances/i);
+  expect(output).toMatch(/all \d{2,} acknowledged rows were found on 3 of 3 instances/i);
   await user.type(["porpoise doctor", "kubectl delete namespace porpoise-quickstart"]);
 });
 

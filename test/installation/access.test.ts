@@ -49,7 +49,7 @@ const untilLinked = (key: string) =>
 async function expectNoAccess(key: string, source: string): Promise<void> {
   const isDecided = async () =>
     Boolean(await secret(`${key}-link`)) ||
-    (await read(key))?.status?.replicaOf?.message?.includes(`${source} to trust west`) === true;
+    (await read(key))?.status?.replicaOf?.message?.includes(`${source} to trust namespace west`) === true;
   await waitUntil(`the decision about ${key}`, isDecided, PATIENCE_MS);
   expect((await secret(`${key}-link`))?.metadata.name).toBeUndefined();
   expect(await rootPassword(key)).not.toBe(await rootPassword(source));
@@ -96,7 +96,7 @@ test.each([
   "refuses %s from a tenant whose namespace is only allowed, and accepts it from a DBA",
   async (field, spec) => {
     await expect(dryRun(TENANT, cluster("west/copy", spec))).rejects.toThrow(
-      `spec.${field}.namespace: east/shop does not trust west`,
+      `spec.${field}.namespace: east/shop does not trust namespace west`,
     );
     await dryRun(DBA, cluster("west/copy", spec));
   },
@@ -133,7 +133,7 @@ test("refuses a signed approval that a tenant submits", async () => {
   const token = (JSON.parse(signed) as MySQLCluster).metadata.annotations?.[APPROVAL];
   expect(token).toContain("ada");
   await expect(dryRun(TENANT, cluster("west/again", spec, { [APPROVAL]: token }))).rejects.toThrow(
-    "does not trust west",
+    "does not trust namespace west",
   );
 });
 

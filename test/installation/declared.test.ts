@@ -123,7 +123,7 @@ test(
     await waitFor("the refusal", { deadlineMs: PATIENCE_MS, everyMs: 250 }, async () => {
       const found = (await users()).find(({ metadata }) => metadata.name === "curious");
       const why = said(found?.status);
-      return why.includes("without it no Secret is read") ? { value: why } : why;
+      return why.includes("add the label to allow this MySQLUser to read it") ? { value: why } : why;
     });
   },
   PATIENCE_MS,
@@ -141,7 +141,9 @@ test(
       const there = (await users()).filter(({ metadata }) => names.includes(metadata.name));
       const ready = there.filter(({ status }) => status?.phase === "Ready");
       const told = there.flatMap(({ status }) => (status?.phase === "Failed" ? said(status) : []));
-      const others = [...refused, ...told].filter((one) => one.includes("twin@% on shop-0 belongs to"));
+      const others = [...refused, ...told].filter((one) =>
+        one.includes("twin@% in cluster shop-0 is already managed by"),
+      );
       return ready.length === 1 && others.length === 1 ? { value: others } : JSON.stringify([ready, told]);
     });
   },

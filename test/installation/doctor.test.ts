@@ -89,7 +89,7 @@ const doctor = (kubeconfig = api.kubeconfig): Promise<string> =>
   });
 
 test("doctor passes a MySQLCluster through the webhooks without creating it", async () => {
-  expect(await doctor()).toContain("a MySQLCluster passes the webhooks");
+  expect(await doctor()).toContain("a test MySQLCluster passed a dry run");
   expect(await kubectl(api.kubeconfig, ["get", "mysqlclusters", "-A", "-o", "name"])).toBe("");
 });
 
@@ -99,7 +99,9 @@ test("doctor reports a missing permission to create MySQLClusters", async () => 
   const file = join(dirname(api.kubeconfig), "nobody.kubeconfig");
   const users = own.users.map((user) => ({ ...user, user: { token: token.trim() } }));
   put(file, JSON.stringify({ ...own, users }), 0o600);
-  await expect(doctor(file)).rejects.toThrow(/a MySQLCluster could not be tried: .*cannot create resource/);
+  await expect(doctor(file)).rejects.toThrow(
+    /the dry run of a MySQLCluster was rejected: .*cannot create resource/,
+  );
 });
 
 describe("doctor reports", () => {
@@ -112,7 +114,7 @@ describe("doctor reports", () => {
     [
       "no pod behind the Service",
       async () => ({ url: `https://127.0.0.1:${(await freePorts(1))[0]}/mutate` }),
-      "the Service leads to no admission pod",
+      "the webhook Service does not reach any admission pod",
     ],
     [
       "a certificate from an unknown CA",

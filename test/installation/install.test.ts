@@ -153,10 +153,10 @@ describe("installation", () => {
     });
     await kubectl(api.kubeconfig, ["-n", "default", "apply", "-f", "-"], shop);
     const before = await installed();
-    await expect(uninstall()).rejects.toThrow("Nothing was removed: 1 cluster would run on");
+    await expect(uninstall()).rejects.toThrow("Nothing was removed: 1 cluster would keep running");
     expect(await installed()).toEqual(before);
     const printed = await uninstall("keep");
-    expect(printed).toContain("stays: MySQLCluster default/shop");
+    expect(printed).toContain("To keep: MySQLCluster default/shop");
     await waitUntil(
       "the namespace to be deleted",
       async () => !(await ask("get", "namespace", "-o", "name")).includes("pepr"),
@@ -180,6 +180,8 @@ describe("installation", () => {
   test("without clusters, uninstall needs no confirmation and explains how to delete the CRDs", async () => {
     await apply();
     await ask("delete", "mutatingwebhookconfigurations,validatingwebhookconfigurations", "pepr-porpoise");
-    expect(await uninstall()).toContain("nothing uses them: kubectl delete crd mysql");
+    expect(await uninstall()).toContain(
+      "They are unused, and you can delete them with: kubectl delete crd mysql",
+    );
   });
 });

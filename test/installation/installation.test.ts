@@ -184,7 +184,7 @@ test("an expiring webhook certificate is renewed without failing any admission r
   );
   const stored = await storedSecret();
   expect((await served()).trim()).toBe(valueOf(stored, "tls.crt").trim());
-  expect(lines).toEqual(["made a new certificate for the webhooks"]);
+  expect(lines).toEqual(["issued a new webhook certificate"]);
   // A day later only the new CA is trusted, so new connections must work without the old CA.
   await trust(valueOf(stored, "ca.crt"));
   await sleep(3_000);
@@ -332,11 +332,11 @@ test("stalled watches fail the liveness probe although other API requests succee
   await sleep(20_000);
   expect(await ask(healthz)).toEqual({ status: 200, body: "ok\n" });
   proxy.cut();
-  const reason = "nothing heard of cache of MySQLCluster for";
+  const reason = "cache of MySQLCluster has been inactive for";
   await waitUntil("the probe to fail", async () => (await ask(healthz)).body.includes(reason));
   const { status, body } = await ask(healthz);
   expect(status).toBe(503);
-  expect(body).toContain("though the API server answers");
+  expect(body).toContain("although the API server is available");
   expect((await ask(porpoise.metrics)).body).toMatch(
     /porpoise_watch_silent_seconds\{watch="[^"]+"\} [1-9]\d/,
   );

@@ -64,9 +64,9 @@ async function ann(...line: readonly string[]): Promise<Answer> {
 test("status shows a tenant's cluster and lists what is hidden by missing permissions", async () => {
   const { out, err, code } = await ann("status", "shop");
   expect([err, code]).toEqual(["", 0]);
-  expect(out).toMatch(/^Status +Ready, 3\/3 instances serve/m);
+  expect(out).toMatch(/^Status +Ready, 3\/3 instances ready/m);
   expect(out).toMatch(/^shop-1 +(primary|replica) +yes/m);
-  expect(out).toMatch(/Not shown\n {2}events: you have no right to list Events\n$/);
+  expect(out).toMatch(/Not shown\n {2}events: you do not have permission to list Events\n$/);
   expect((await ann("status")).out).toMatch(/^shop +Ready/m);
 });
 
@@ -80,16 +80,16 @@ test("status in a forbidden namespace prints a one-line error", async () => {
 test("version reports forbidden components as unknown", async () => {
   const { out, code } = await ann("version", "shop");
   expect(out).toMatch(/^Kubernetes +v1\./m);
-  expect(out).toMatch(/^controller +not known: .*forbidden/m);
+  expect(out).toMatch(/^controller +unknown: .*forbidden/m);
   expect(out).toMatch(/^ {2}MySQL +9\./m);
   expect(code).toBe(0);
 });
 
 test("explain shows admission's response to a value without changing the cluster", async () => {
   const { out } = await ann("explain", "max_connections=900", "shop");
-  expect(out).toMatch(/accepts the change:\n {2}plan: online: .*max_connections/);
+  expect(out).toMatch(/The change would be accepted:\n {2}plan: online: .*max_connections/);
   expect((await ann("explain", "max_connections=0", "shop")).out).toMatch(
-    /refuses the change:\n {2}spec\.config/,
+    /The change would be rejected:\n {2}spec\.config/,
   );
   const ref = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace, name: "shop" };
   const shop = await installation.kube.get<KubeObject & { readonly spec: { readonly config?: object } }>(ref);
@@ -99,6 +99,6 @@ test("explain shows admission's response to a value without changing the cluster
 test("report lists what it omits because of missing permissions", async () => {
   const file = join(installation.api.directory, "report.tar.gz");
   const { out, code } = await ann("report", "shop", `--file=${file}`);
-  expect(out).toContain("without Pods: you have no right to them");
+  expect(out).toContain("could not read Pods: permission denied");
   expect(code).toBe(0);
 });

@@ -92,16 +92,16 @@ describe("the controller's service account cannot create a StatefulSet", () => {
       change: { volumes: [{ name: "x", hostPath: { path: "/" } }] },
       says: "mount",
     },
-    { name: "with hostNetwork", change: { hostNetwork: true }, says: "nothing of their node" },
+    { name: "with hostNetwork", change: { hostNetwork: true }, says: "may not use host namespaces" },
     {
       name: "with another service account",
       change: { serviceAccountName: "default" },
-      says: "that cluster's account",
+      says: "a ServiceAccount with that cluster's Role",
     },
     {
       name: "with a privileged container",
       change: { containers: [{ name: "x", image: "x", securityContext: { privileged: true } }] },
-      says: "no privileges",
+      says: "must be unprivileged",
     },
   ])("$name", async ({ change, says }) => {
     // Replace the containers, because their mounts would refer to volumes that a case removes.
@@ -115,7 +115,7 @@ describe("the controller's service account cannot create a StatefulSet", () => {
   test("in kube-system", async () => {
     const { metadata, ...set } = await ownSet();
     const elsewhere = { ...set, metadata: { ...metadata, namespace: "kube-system" } };
-    expect(await asked(CONTROLLER, "create", elsewhere)).toContain("in a namespace of Kubernetes");
+    expect(await asked(CONTROLLER, "create", elsewhere)).toContain("in a Kubernetes system namespace");
   });
 
   test("for an account that may read Secrets", async () => {
@@ -129,7 +129,8 @@ describe("the controller's service account cannot create a StatefulSet", () => {
     const posing = { ...set, metadata: { ...metadata, name: "vault-0", labels } };
     await waitUntil(
       "the refusal",
-      async () => (await asked(CONTROLLER, "create", posing)).includes("may read no Secret"),
+      async () =>
+        (await asked(CONTROLLER, "create", posing)).includes("must not have permission to read Secrets"),
       PATIENCE_MS,
     );
   });
@@ -166,18 +167,18 @@ describe("backup Jobs", () => {
         containers: [{ name: "x", image: "x", securityContext: { allowPrivilegeEscalation: false } }],
         volumes: [{ name: "x", hostPath: { path: "/" } }],
       },
-      says: "nothing of their node",
+      says: "may not mount hostPath volumes",
     },
-    { name: "with hostNetwork", change: { hostNetwork: true }, says: "nothing of their node" },
+    { name: "with hostNetwork", change: { hostNetwork: true }, says: "may not use host namespaces" },
     {
       name: "with privilege escalation",
       change: { containers: [{ name: "x", image: "x" }], volumes: [] },
-      says: "no privileges",
+      says: "must be unprivileged",
     },
     {
       name: "for an account that may read Secrets",
       change: { serviceAccountName: "vault" },
-      says: "may read no Secret",
+      says: "must not have permission to read Secrets",
     },
   ])("are denied $name", async ({ change, says }) => {
     expect(await asked(CONTROLLER, "create", await ownJob(change))).toContain(says);
@@ -195,7 +196,9 @@ test("the archive Deployment is allowed, but not with a hostPath volume", async 
   expect(await asked(CONTROLLER, "create", made)).toBe("accepted");
   const files = { name: "store", hostPath: { path: "/" } };
   const text = JSON.stringify(made).replace(/\{"name":"store","nfs":.*?\}\}/, JSON.stringify(files));
-  expect(await asked(CONTROLLER, "create", JSON.parse(text) as object)).toContain("nothing of their node");
+  expect(await asked(CONTROLLER, "create", JSON.parse(text) as object)).toContain(
+    "may not mount hostPath volumes",
+  );
 });
 
 test("the controller's service account cannot change a pod's image", async () => {
@@ -207,7 +210,7 @@ test("the controller's service account cannot change a pod's image", async () =>
   await kube.apply(pod);
   const patch = ["-n", namespace, "patch", "pod", "other", "--dry-run=server", `--as=${CONTROLLER}`];
   const change = '{"spec":{"containers":[{"name":"x","image":"y"}]}}';
-  await expect(kubectl(api.kubeconfig, [...patch, "-p", change])).rejects.toThrow("changes no pod");
+  await expect(kubectl(api.kubeconfig, [...patch, "-p", change])).rejects.toThrow("may not modify pods");
 });
 
 const slice = (name: string, service: string) => ({
@@ -233,7 +236,9 @@ describe("a cluster's service account", () => {
   });
 
   test("cannot write any other EndpointSlice", async () => {
-    expect(await asked(account, "create", slice("web", "web"))).toContain("of its own Services alone");
+    expect(await asked(account, "create", slice("web", "web"))).toContain(
+      "only the EndpointSlices of that cluster's Services",
+    );
   });
 
   test("cannot attach its EndpointSlice to another Service", async () => {
@@ -256,7 +261,7 @@ describe("custom service accounts for pods", () => {
     );
 
   test("can be set only by users who can create pods", async () => {
-    const refusal = "cloud may be named by those who can create pods";
+    const refusal = "cloud requires permission to create pods";
     await waitUntil(
       "the policy",
       async () => (await says("create", named("web", cloud))).includes(refusal),
@@ -296,7 +301,9 @@ describe("custom service accounts for pods", () => {
     );
     const account = `system:serviceaccount:${namespace}:cloud`;
     expect(await asked(account, "create", slice("shop-primary", "shop-primary"))).toBe("accepted");
-    expect(await asked(account, "create", slice("web", "web"))).toContain("of its own Services alone");
+    expect(await asked(account, "create", slice("web", "web"))).toContain(
+      "only the EndpointSlices of that cluster's Services",
+    );
     // A user who cannot create pods can still change the cluster's other fields.
     await waitUntil(
       "the permission to be revoked",

@@ -74,7 +74,7 @@ test("an operation from another namespace is rejected even if its status is forg
   const status = async () =>
     (await installation.kube.get<KubeObject & { status?: { phase?: string; result?: string } }>(ref))?.status;
   await waitUntil("the operation to fail", async () => (await status())?.phase === "Failed", PATIENCE_MS);
-  expect((await status())?.result).toMatch(/does not admit kube-system/);
+  expect((await status())?.result).toMatch(/does not allow namespace kube-system/);
   expect((await spec()).stopped ?? false).toBe(false);
 });
 

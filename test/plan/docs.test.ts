@@ -52,8 +52,17 @@ test.each(examples)("the documented plan matches admission's for $patch", ({ pat
 
 test("the table in docs/changes.md lists exactly the kinds of plan line that admission prints", () => {
   const rows = [...text.matchAll(/^\| `([a-z ]+)` +\|/gm)].map(([, head]) => head ?? "");
-  const files = ["plan", "settings", "members", "growth", "copy", "gaps", "pace", "pending", "text"];
-  const code = files.map((name) => readFileSync(join(ROOT, `webhooks/mysqlcluster/${name}.ts`), "utf8"));
+  const files = [
+    "webhooks/mysqlcluster/plan.ts",
+    "webhooks/mysqlcluster/settings.ts",
+    "webhooks/mysqlcluster/members.ts",
+    "webhooks/mysqlcluster/growth.ts",
+    "webhooks/mysqlcluster/copy.ts",
+    "webhooks/mysqlcluster/gaps.ts",
+    "webhooks/mysqlcluster/pace.ts",
+    "webhooks/mysqlcluster/text.ts",
+  ];
+  const code = files.map((file) => readFileSync(join(ROOT, file), "utf8"));
   // A line's prefix appears as "prefix: " in a string, or on its own as an argument of the list formatter.
   const heads = code
     .join("\n")

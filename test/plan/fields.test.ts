@@ -10,7 +10,6 @@ import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatProblem } from "../../api/kinds/problem";
 import { schemaOf, type Crd, type Schema } from "../../scripts/generate/schema";
 import { shop } from "../../webhooks/mysqlcluster/sample";
-import { UNSUPPORTED } from "../../webhooks/mysqlcluster/unsupported";
 import { reviewChange } from "../../webhooks/mysqlcluster/validate";
 import { ELSEWHERE, FIELDS } from "./fields";
 import { SettledCluster } from "./settledCluster";
@@ -113,7 +112,8 @@ test("every supported spec field has a test case or is listed as tested elsewher
   const all = leaves(schemaOf(crd).properties?.["spec"] ?? {}, "");
   const isBelow = (leaf: string, entry: string): boolean =>
     leaf === entry || leaf.startsWith(`${entry}.`) || leaf.startsWith(`${entry}[]`);
-  const left = [...UNSUPPORTED.map(({ path }) => path), ...ELSEWHERE];
+  // Admission rejects logs.resources, which is not supported.
+  const left = ["logs.resources", ...ELSEWHERE];
   const missing = all
     .filter((leaf) => !left.some((entry) => isBelow(leaf, entry)))
     .filter(

@@ -39,7 +39,7 @@ function stalled(observed: Partial<Observed>, seconds: number): string {
   return after.conditions?.find(({ type }) => type === "Stalled")?.message ?? "";
 }
 
-const NOTHING = "Nothing stands in the way.";
+const NOTHING = "Nothing is blocking progress.";
 const says = (observed: Partial<Observed>, what: string): void => {
   expect(stalled(observed, 61)).toContain(what);
 };
@@ -55,9 +55,9 @@ test("a healthy or briefly degraded cluster is not reported as stalled", () => {
 describe("the Stalled condition reports a member", () => {
   const REPLICA: Partial<MemberStatus> = { ready: true, lagMs: 75_000 };
   const held =
-    "waits for table shop.orders that connection 36 of app has used since 12:36Z: there, as root, CALL porpoise.kill_connection(36)";
+    "is waiting for a lock on table shop.orders held by connection 36 (user app); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica";
   test.each<[string, ObservedInstance, string]>([
-    ["has no pod", { ...without(instance(1)), pod: undefined }, "has no pod yet"],
+    ["has no pod", { ...without(instance(1)), pod: undefined }, "pod does not exist yet"],
     [
       "cannot get a pod because of a quota",
       {
@@ -65,7 +65,7 @@ describe("the Stalled condition reports a member", () => {
         pod: undefined,
         refused: { reason: "QuotaExceeded", message: "exceeded quota" },
       },
-      "no pod of shop-1: exceeded quota",
+      "cannot create the pod for shop-1: exceeded quota",
     ],
     [
       "has a container that does not start",
@@ -78,27 +78,31 @@ describe("the Stalled condition reports a member", () => {
     [
       "has a pod stuck in termination",
       { ...without(instance(1)), pod: { ...pod, terminating: true } },
-      "pod is going down",
+      "pod is terminating",
     ],
-    ["has an unresponsive agent", without(instance(1)), "agent does not answer"],
+    ["has an unresponsive agent", without(instance(1)), "agent is not responding"],
     [
       "is being restored from a backup",
       { ...without(instance(1)), pod: undefined, fillsFrom: "nightly" },
-      "is filled from MySQLBackup nightly",
+      "populating the volume from MySQLBackup nightly",
     ],
     ["is blocked by a lock", instance(1, { ...REPLICA, lagsFor: held }), `shop-1 ${held}`],
     [
       "scans a table without a primary key",
       instance(1, {
         ...REPLICA,
-        lagsFor: "applies changes of lab.t, whose rows it searches one by one: no primary key",
+        lagsFor: "is scanning table lab.t to apply row changes, because the table has no primary key",
       }),
       "no primary key",
     ],
-    ["lags because of load", instance(1, REPLICA), "shop-1 by 75 s"],
+    ["lags because of load", instance(1, REPLICA), "shop-1 is 75 s behind"],
     ["diverged", instance(1, { ready: false, errant: "aaaa:7" }), "shop-1 has aaaa:7"],
-    ["is still applying options", instance(1, { options: { pending: true } }), "Not yet confirmed by shop-1"],
-    ["has not received the spec", instance(1, { generation: 0 }), "Not yet confirmed by shop-1"],
+    [
+      "is still applying options",
+      instance(1, { options: { pending: true } }),
+      "not yet been confirmed by shop-1",
+    ],
+    ["has not received the spec", instance(1, { generation: 0 }), "not yet been confirmed by shop-1"],
   ])("that %s", (_, one, what) => says({ instances: [primary, one, instance(2)] }, what));
 });
 
@@ -111,14 +115,23 @@ describe("the Stalled condition reports a primary", () => {
     says({ instances: [instance(0, { role: "primary", writesBlocked }), instance(1)] }, writesBlocked.by);
   });
   test("that has run out of connections", () => {
-    const crowd = "connections are used up (all 40 of app): new ones are refused";
+    const crowd =
+      "the connection limit has been reached (40 in use by user app), so new connections are rejected";
     says({ instances: [instance(0, { role: "primary", crowd }), instance(1)] }, crowd);
   });
 
   const PHASES = {
-    ...{ draining: "applies what it had received", arming: "sets up", gathering: "to replicate from it" },
-    ...{ barrier: "to acknowledge its first", leasing: "a majority to confirm", opening: "opens for writes" },
-    ...{ quiescing: "lets waiting commits end", open: undefined },
+    ...{
+      draining: "applying its relay log",
+      arming: "enabling semi-synchronous",
+      gathering: "replica to connect",
+    },
+    ...{
+      barrier: "to acknowledge its first",
+      leasing: "a majority to confirm",
+      opening: "opening for writes",
+    },
+    ...{ quiescing: "pending commits to finish", open: undefined },
   } satisfies Record<LeaderPhase, string | undefined>;
   test.each(Object.entries(PHASES).filter(([, what]) => what !== undefined))(
     "in the %s phase",
@@ -130,11 +143,11 @@ describe("the Stalled condition reports a primary", () => {
   );
 
   const STAGES = {
-    ...{ catchingUp: "to hold nearly all", raising: "more acknowledgements", holding: "to hold all" },
+    ...{ catchingUp: "to catch up", raising: "to raise the number", holding: "to receive all" },
     ...{
-      spreading: "configuration on disk",
-      silencing: "to acknowledge no more",
-      lowering: "fewer acknowledgements",
+      spreading: "to persist the new membership",
+      silencing: "to stop acknowledging",
+      lowering: "to lower the number",
     },
   } satisfies Record<Change["stage"], string>;
   test.each(Object.entries(STAGES))("that is adding a voter, in the %s stage", (stage, what) => {
@@ -159,8 +172,8 @@ describe("the Stalled condition reports a primary", () => {
 
 describe("the Stalled condition reports a mysqld", () => {
   const STATES = {
-    ...{ down: "mysqld is down", starting: "starts mysqld", rewinding: "cuts off the transactions" },
-    ...{ cloning: "takes a clone", running: "hears no leader" },
+    ...{ down: "mysqld is down", starting: "starting mysqld", rewinding: "discarding transactions" },
+    ...{ cloning: "cloning data", running: "no primary is reachable" },
   } satisfies Record<MysqldPhase, string>;
   test.each(Object.entries(STATES))("that is %s", (mysqld, what) => {
     const phase = phaseSentence(core({ state: { mysqld: mysqld as MysqldPhase } }));
@@ -170,9 +183,13 @@ describe("the Stalled condition reports a mysqld", () => {
 
 describe("the Stalled condition for the controller's next step", () => {
   /** The wait descriptions in the source of these modules, with their placeholders unexpanded. */
-  const words = ["rollout/decide", "rollout/renewal", "run/pendingEffects"].flatMap((file) => {
-    const text = readFileSync(join(__dirname, `../../capabilities/${file}.ts`), "utf8");
-    return [...text.matchAll(/(?:wait\(|waitsFor: |return |&& )["`]([^"`]+)["`]/g)].map(
+  const words = [
+    "capabilities/rollout/decide.ts",
+    "capabilities/rollout/renewal.ts",
+    "capabilities/run/pendingEffects.ts",
+  ].flatMap((file) => {
+    const text = readFileSync(join(__dirname, "../..", file), "utf8");
+    return [...text.matchAll(/(?:wait\(|waitsFor:|return|&&)\s*["`]([^"`]+)["`]/g)].map(
       ([, found = ""]) => found,
     );
   });
@@ -190,7 +207,10 @@ describe("the Stalled condition for the controller's next step", () => {
   });
   test("reports a member that is waiting to be removed", () => {
     const instances = [primary, instance(1), instance(2)];
-    const waiting = [{ name: "shop-3", waitsFor: "shop-0 to let it go" }];
-    says({ instances, retirement: { waiting, removed: [] } }, "shop-3 leaves: waits for shop-0 to let it go");
+    const waiting = [{ name: "shop-3", waitsFor: "shop-0 to remove its vote" }];
+    says(
+      { instances, retirement: { waiting, removed: [] } },
+      "Removing shop-3: waiting for shop-0 to remove its vote",
+    );
   });
 });

@@ -35,7 +35,9 @@ scenario("replaces all volumes without data loss when their claims are deleted u
       return found?.reason === "Deleted" ? { value: found } : (found?.message ?? "no condition");
     });
     const stop = ["patch", "mysqlcluster", "shop", "--type=merge", "-p", '{"spec":{"stopped":true}}'];
-    await expect(kubectl(["-n", NAMESPACE, ...stop])).rejects.toThrow("deleted volumes go with their pods");
+    await expect(kubectl(["-n", NAMESPACE, ...stop])).rejects.toThrow(
+      "deleted while in use would be lost with their pods",
+    );
     await waitFor("three new volumes", { deadlineMs: REPLACED_MS, everyMs: 2_000 }, async () => {
       const [found, now] = [await storage(), await volumes().catch(() => [])];
       const isDone =

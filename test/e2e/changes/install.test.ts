@@ -156,7 +156,7 @@ describe("docs/install.md", () => {
     await expect(follow("uninstall")).rejects.toThrow("Nothing was removed: 1 cluster");
     expect(await installed()).toContain("deployment.apps/pepr-porpoise");
     const printed = await type(commands("uninstall").join("\n"), { CLUSTERS: "keep" });
-    expect(printed).toContain(`stays: MySQLCluster ${SHOP.namespace}/shop`);
+    expect(printed).toContain(`To keep: MySQLCluster ${SHOP.namespace}/shop`);
     await waitFor(
       "the operator's objects to be deleted",
       { deadlineMs: WHOLE_MS, everyMs: 500 },

@@ -31,7 +31,7 @@ describe("MySQLOperations under load", () => {
       ).toContain("spec.rebuild.instances: is the primary; got shop-0. Switch over first.");
       await wholeShop();
       const nobody = operationManifest("no", { type: "switchover", switchover: { to: "shop-7" } });
-      const named = /spec\.switchover\.to: not a healthy voter; got shop-7\. Choose shop-\d/;
+      const named = /spec\.switchover\.to: is not a healthy voting replica; got shop-7\. Choose shop-\d/;
       // Admission uses the cluster status, which lags behind the agents by a poll or two.
       await waitFor(
         "the error to list the healthy voters",
@@ -55,7 +55,7 @@ describe("MySQLOperations under load", () => {
       await waitFor("the second operation to be queued", { deadlineMs: WHOLE_MS, everyMs: 300 }, async () => {
         const { phase, conditions } = (await readOperation("second")).status ?? {};
         const why = conditions?.[0]?.message ?? "";
-        return phase === "Queued" && why.includes("shop-restart to end")
+        return phase === "Queued" && why.includes("shop-restart to finish")
           ? { value: why }
           : `${phase ?? ""}: ${why}`;
       });

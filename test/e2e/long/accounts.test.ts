@@ -180,7 +180,7 @@ scenario("a MySQLUser in another namespace works only if allowedNamespaces lists
   const admit = (allowedNamespaces: readonly string[] | null): Promise<string> =>
     kubectl(["-n", NAMESPACE, "patch", "mysqlcluster", SHOP.name, "--type=merge", "-p", JSON.stringify({ spec: { allowedNamespaces } })]); // prettier-ignore
   await expect(applyManifests([declared("MySQLUser", "reports", spec, SALES)])).rejects.toThrow(
-    /does not admit/,
+    /does not allow namespace/,
   );
   await admit([SALES]);
   try {

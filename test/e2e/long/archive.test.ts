@@ -111,7 +111,7 @@ scenario(
           return found ? { value: found } : "no condition has that reason";
         },
       );
-      expect(message).toMatch(/^No binary log is archived since .*: .*(EACCES|permission)/i);
+      expect(message).toMatch(/^No binary logs have been archived since .*\. Cause: .*(EACCES|permission)/i);
     } finally {
       chmodSync(folder, 0o755);
     }

@@ -106,7 +106,9 @@ describe("physical backups", () => {
       const spec = { cluster: LEDGER.name, type: "rebuild", rebuild, timeout: "20m" };
       await applyManifests(operationManifest("refill", spec));
       const { status } = await awaitSuccess("refill", RESTORE_MS);
-      expect(status?.result).toBe(`Rebuilt ${replica} from ledger-away and what came since.`);
+      expect(status?.result).toBe(
+        `Rebuilt ${replica} from backup ledger-away and the primary's binary logs.`,
+      );
       await awaitHealthy(LEDGER, { deadlineMs: WHOLE_MS });
       expect(await countOf(LEDGER, "entries")).toBe(ROWS);
     },

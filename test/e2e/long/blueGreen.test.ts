@@ -111,7 +111,7 @@ scenario(
     await query(COPY, "INSERT INTO notes VALUES (7), (8)");
     await awaitFollowing(MOVER);
     await query(GREY, "INSERT INTO notes VALUES (3)");
-    expect(await done(MOVER, "verify")).toContain("Equal on mover-0, the old server");
+    expect(await done(MOVER, "verify")).toContain("The data is identical on mover-0, the source server");
     await done(MOVER, "promote", "--check");
     await patchSpec(GREY, { readOnly: true });
     await done(MOVER, "promote");

@@ -100,7 +100,7 @@ describe("automatic maintenance", () => {
       expect(latter).toBeGreaterThan(former ?? NaN);
 
       await writeCatalog(without);
-      await told(CLUB, /waits for its turn: porpoise-e2e\/bank takes/);
+      await told(CLUB, /is waiting for cluster porpoise-e2e\/bank to be updated first/);
       await waitFor("bank to leave the Ready phase", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
         const phase = (await readCluster(BANK))?.status?.phase;
         return phase === "Ready" ? "it is Ready" : { value: undefined };
@@ -123,7 +123,7 @@ describe("automatic maintenance", () => {
       await patchSpec(CLUB, { maintenance: { upgrade: "patch", windows: [window] } });
       await patchSpec(BANK, { stopped: true });
       await writeCatalog(next);
-      await told(CLUB, /waits for the maintenance window at /);
+      await told(CLUB, /is waiting for the maintenance window at /);
       expect((await imagesOf(CLUB))[0]).toBe(now);
       await runs(CLUB, next);
     },

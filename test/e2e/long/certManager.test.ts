@@ -194,7 +194,7 @@ scenario(
       issuer("Issuer", "broken", { ca: { secretName: "broken-ca" } }),
     ]);
     await patchSpec(SHOP, { tls: { issuer: { name: "broken", kind: "Issuer" } } });
-    await awaitTold("Issuer broken gives no certificate: The certificate request has failed");
+    await awaitTold("Issuer broken failed to issue a certificate: The certificate request has failed");
     expect((await awaitShown()).serialNumber).toBe(former.serialNumber);
     await applyManifests([secret(good.key)]);
     // This is the remedy that the condition recommends.

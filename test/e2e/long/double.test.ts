@@ -50,7 +50,7 @@ const DOUBLES: readonly Double[] = [
   {
     name: "the candidate's mysqld dies during its election or promotion",
     first: killPrimary,
-    moment: ({ phase }) => /stands for election|^elected in term/.test(phase),
+    moment: ({ phase }) => /requesting votes to become primary|^elected in term/.test(phase),
     then: "itself",
   },
   {

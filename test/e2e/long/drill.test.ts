@@ -68,7 +68,7 @@ scenario(
     await done(EAST, "start");
     await awaitFollowing(EAST);
     await hasNotes(EAST, "1 2 4");
-    expect((await siteOf(EAST))?.givenUp).toMatch(/^1 transactions .+ kept in discarded/);
+    expect((await siteOf(EAST))?.givenUp).toMatch(/^1 transaction .+ kept in discarded/);
   },
   EAST,
 );

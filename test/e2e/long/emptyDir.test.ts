@@ -88,7 +88,7 @@ scenario(
           await kubectl(["uncordon", node]);
         }
         noteGap("a replica's node lost, with its data", writers, fell);
-        await expect(patchSpec(BRIEF, { stopped: true })).rejects.toThrow(/all data are in the pods/);
+        await expect(patchSpec(BRIEF, { stopped: true })).rejects.toThrow(/emptyDir would lose all data/);
         expect((await readCluster(BRIEF))?.status?.phase).toBe("Ready");
       },
       { ...UNHURRIED, writers: 8 },
@@ -106,7 +106,7 @@ scenario(
       const { conditions = [], phase } = (await readCluster(BRIEF))?.status ?? {};
       const stalled = conditions.find(({ type }) => type === "Stalled");
       const isTold =
-        stalled?.reason === "DataLost" && stalled.message.includes("delete brief and make it again");
+        stalled?.reason === "DataLost" && stalled.message.includes("delete brief and recreate it");
       return isTold ? { value: undefined } : `${phase}: ${stalled?.reason} ${stalled?.message}`;
     });
     await expect(leaderOf(BRIEF)).rejects.toThrow("has no primary");

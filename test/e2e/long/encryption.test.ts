@@ -45,7 +45,7 @@ scenario(
     const metadata = { name: "new-keys", namespace: NAMESPACE };
     await applyManifests([{ apiVersion: API_VERSION, kind: "MySQLOperation", metadata, spec: operation }]);
     const { status } = await awaitSuccess("new-keys", LONG_MS);
-    expect(status?.result).toBe("vault-0, vault-1, vault-2 have new master keys.");
+    expect(status?.result).toBe("Rotated the master keys on vault-0, vault-1, vault-2.");
     expect(await countOf(VAULT, "notes")).toBe(2);
     expect(await readable()).toBe("");
     await deleteCluster(VAULT);

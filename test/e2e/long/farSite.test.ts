@@ -50,7 +50,9 @@ afterAll(async () => {
 scenario(
   "promote on one side alone switches to a remote site, and back again",
   async () => {
-    expect((await typed(THERE, "promote", "--forced")).said).toContain("nothing need be lost");
+    expect((await typed(THERE, "promote", "--forced")).said).toContain(
+      "Use a planned promotion, which loses no data",
+    );
     await writingToBoth(
       [
         [HERE, 1],
@@ -82,10 +84,10 @@ scenario(
     await awaitFollowing(VAULT);
     await query(HERE, "INSERT INTO notes VALUES (2)");
     await hasNotes(VAULT, 2);
-    expect(await done(VAULT, "status")).toContain("It follows by the archive");
+    expect(await done(VAULT, "status")).toContain("Replicating from the binary log archive");
     await expect
       .poll(() => done(VAULT, "status"), { timeout: 60_000, interval: 1_000 })
-      .toMatch(/Following, \d+ms behind: It follows by the archive, and has/);
+      .toMatch(/Following, \d+ms behind: Replicating from the binary log archive\. This cluster has/);
   },
   VAULT,
 );
@@ -100,7 +102,7 @@ scenario(
     await done(HERE, "start");
     await awaitFollowing(HERE);
     await hasNotes(HERE, 4);
-    expect((await siteOf(HERE))?.givenUp).toMatch(/^1 transactions/);
+    expect((await siteOf(HERE))?.givenUp).toMatch(/^1 transaction /);
     await done(HERE, "promote");
     await query(HERE, "INSERT INTO notes VALUES (3)");
     await hasNotes(THERE, 5);

@@ -50,7 +50,9 @@ afterAll(async () => {
 scenario(
   "the plugin creates a cluster, manages users, switches over, restarts and rebuilds",
   async () => {
-    expect(await done("create", "desk", "--storage=2Gi", "--timeout=5m")).toContain("desk takes writes");
+    expect(await done("create", "desk", "--storage=2Gi", "--timeout=5m")).toContain(
+      "desk is accepting writes",
+    );
     await sql("CREATE TABLE notes (id INT PRIMARY KEY); INSERT INTO notes VALUES (1), (2)");
     expect(await done("status", "desk")).toMatch(/^Status +Ready/m);
     expect(await done("logs", "desk", "--tail=2")).toContain("desk-0");
@@ -97,12 +99,16 @@ scenario(
     await done("stop", "desk");
     await done("start", "desk");
     await awaitHealthy(DESK, { deadlineMs: WHOLE_MS });
-    expect((await type("recover", "desk", "--dry-run", "-n", NAMESPACE)).out).toContain("nothing is lost");
+    expect((await type("recover", "desk", "--dry-run", "-n", NAMESPACE)).out).toContain(
+      "has not lost its quorum",
+    );
     const lost = await replicas();
     const of = (name: (instance: string) => string): string[] => lost.map(name);
     await kubectl(["-n", NAMESPACE, "delete", "pvc", ...of(names.dataVolume), "--wait=false"]);
     await kubectl(["-n", NAMESPACE, "delete", "pod", ...of(names.pod), "--force", "--grace-period=0"]);
-    expect(await done("recover", "desk", "--yes")).toContain("takes writes; the others copy its data");
+    expect(await done("recover", "desk", "--yes")).toContain(
+      "is the primary, and the other members are being cloned from it",
+    );
     expect(await sql("SELECT COUNT(*) FROM notes")).toBe("1\n");
   },
   DESK,

@@ -30,7 +30,7 @@ import { NAMESPACE, podOf, scenario, SHOP, underWriters, wholeShop } from "../sh
 const EXAMPLE = join(CHECKOUT, "examples/monitoring/prometheus.yaml");
 const SECONDS = 5;
 /** Matches panels that stay empty without backups, an archive or days of data. */
-const NOT_HERE = /backup|restor|archive|First moment|Last moment/i;
+const NOT_HERE = /backup|restor|archive/i;
 
 let started: Started;
 let prometheus: Prometheus;
@@ -143,7 +143,7 @@ scenario(
     const changedMs = Date.now();
     const exporter = { resources: { requests: { cpu: 1_000 } } };
     await patchSpec(SHOP, { monitoring: { exporter } });
-    const says = /^monitoring: waits for its pod shop-exporter-\S+: 0\/\d+ nodes/m;
+    const says = /^Setting up monitoring: waiting for exporter pod shop-exporter-\S+ to start: 0\/\d+ nodes/m;
     await until("unschedulable exporter reported", changedMs, async () => says.test(await pending()));
     expect((await readCluster(SHOP))?.status?.phase).toBe("Ready");
     expect(await count("mysql_up == 1")).toBe(3);

@@ -41,12 +41,12 @@ describe("MySQLOperations under load", () => {
           return phase === "Failed" ? { value: result } : phase;
         },
       );
-      expect(refused).toMatch(/refuses innodb_ft_server_stopword_table: .* Put back: /);
+      expect(refused).toMatch(/rejected innodb_ft_server_stopword_table: .* Reverted /);
       expect(await config()).toEqual(former);
 
       const restarted = Date.now();
       const result = await carryOut("tune", setting({ innodb_ft_min_token_size: 2, wait_timeout: 3_600 }));
-      expect(result).toContain("In force after a rolling restart");
+      expect(result).toContain("Applied with a rolling restart");
       await wholeShop();
       noteGap("reconfigure with a rolling restart", writers, restarted);
 
@@ -55,7 +55,7 @@ describe("MySQLOperations under load", () => {
       const off = Date.now();
       await carryOut("off", { type: "fence", fence: { instances: [replica] } });
       const member = (await readCluster(SHOP))?.status?.members?.find(({ name }) => name === replica);
-      expect(member?.phase).toMatch(/^is fenced by .+ since /);
+      expect(member?.phase).toMatch(/^fenced by .+ since /);
       await kubectl([
         "-n",
         NAMESPACE,
@@ -72,7 +72,9 @@ describe("MySQLOperations under load", () => {
       noteGap("fence and unfence a replica", writers, off);
 
       const compared = Date.now();
-      expect(await carryOut("same", { type: "verify" })).toMatch(/^Equal on shop-\d, shop-\d, shop-\d: /);
+      expect(await carryOut("same", { type: "verify" })).toMatch(
+        /^The data is identical on shop-\d, shop-\d, shop-\d: /,
+      );
       noteGap("verify", writers, compared);
     }),
   );

@@ -32,9 +32,9 @@ describe("scaling under load", () => {
         await wholeShop();
         noteGap("scale 5 -> 3", writers, back);
         const removed = (await readEvents(SHOP, back - 1_000)).filter(
-          ({ reason, message }) => reason === "MemberRemoved" && message.includes("is removed"),
+          ({ reason, message }) => reason === "MemberRemoved" && message.startsWith("Removed "),
         );
-        expect(removed.map(({ message }) => message.split(" ")[0]).sort()).toEqual(["shop-3", "shop-4"]);
+        expect(removed.map(({ message }) => message.split(" ")[1]).sort()).toEqual(["shop-3", "shop-4"]);
         expect(await claimsOf(SHOP)).toContain("persistentvolumeclaim/data-shop-3-0");
         // Switch to a member that was primary before the scaling: it must not wait for anything from the
         // removed members. On two cores, scaling may have cost `second` its lease (docs/benchmarks.md). In

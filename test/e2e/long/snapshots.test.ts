@@ -121,7 +121,7 @@ scenario(
     const { status } = await backUp("stubborn-monday", { cluster: STUBBORN.name, method: "snapshot" });
     expect(status?.snapshot).toBeUndefined();
     expect(status?.noSnapshot).toMatch(
-      /^StorageClass disks-detached-snapshots takes no snapshot of a volume in use/,
+      /^StorageClass disks-detached-snapshots cannot snapshot a volume in use/,
     );
   },
   STUBBORN,

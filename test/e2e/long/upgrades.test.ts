@@ -65,7 +65,9 @@ describe("a MySQL image upgrade under load", () => {
           return isOver ? { value: status } : (status?.conditions?.[0]?.message ?? "not started");
         },
       );
-      expect(ended.result).toMatch(/^shop-\d: .*\. Put back: version 9\.7\.4, image .*:next\.$/);
+      expect(ended.result).toMatch(
+        /^shop-\d failed to start: .*\. Reverted spec\.version to 9\.7\.4 and spec\.image to .*:next\.$/,
+      );
       await wholeShop();
       noteGap("upgrade to an image without mysqld", writers, broken);
       const after = await uids();
