@@ -128,7 +128,10 @@ export function readEnv(env: Variables): AgentEnv {
 /** Combines the encryption settings with the paths of the keys. */
 export const encryptionOf = ({ encryption, paths }: AgentEnv, rotation: () => string | undefined) =>
   encryption && {
-    ...{ ...encryption, secret: paths.keyringSecret, folder: paths.keyring, rotation },
+    ...encryption,
+    secret: paths.keyringSecret,
+    folder: paths.keyring,
+    rotation,
     beside: [paths.former, paths.prepared],
   };
 

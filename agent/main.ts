@@ -166,9 +166,15 @@ async function stayFenced(
   const sha256 = await runningSha();
   const status = (): MemberStatus =>
     fencedStatus({
-      ...{ instance, version, durable: store.durable, disk: hostStats.disk(), bundle: { sha256 } },
-      ...{ fence: fenceOf(intents.current(), instance) ?? fence, intent: intents.current() },
-      ...{ pid: process.pid, rssBytes: process.memoryUsage.rss() },
+      instance,
+      version,
+      durable: store.durable,
+      disk: hostStats.disk(),
+      bundle: { sha256 },
+      fence: fenceOf(intents.current(), instance) ?? fence,
+      intent: intents.current(),
+      pid: process.pid,
+      rssBytes: process.memoryUsage.rss(),
     });
   // The exit is delayed so that the controller receives the response first.
   const unfenced = (): void => {
@@ -235,7 +241,11 @@ function wire(parts: Parts): AgentParts & { readonly metrics: Metrics } {
     askPeer: (peer, request) => askToPublish(peers, peer, request),
   });
   const proxies = new RouteTeller({
-    ...{ self, now, holders, intent: () => intents.current(), others: () => peers.addresses() },
+    self,
+    now,
+    holders,
+    intent: () => intents.current(),
+    others: () => peers.addresses(),
     topology: {
       member: () => topology.member(),
       canCommit: () => topology.canCommit(),

@@ -67,7 +67,8 @@ export async function mysqlOptions(
       return [...new Set([clusterId, ...former, ...knownUuids, ...serverUuids])];
     },
     othersReadScrypt: () => othersReadScrypt(env.instance, intents, peers),
-    ...{ host: store, holdClients },
+    host: store,
+    holdClients,
     log: (text, fields) => log.info(fields ?? {}, text),
   };
 }

@@ -348,7 +348,12 @@ export class HttpAgents implements Agents {
     const where = { address: ip, port: this.port, servername: host };
     const { status, body } = await exchange(agent, {
       ...where,
-      ...{ method, path, body: payload, headers, timeoutMs, mostBytes },
+      method,
+      path,
+      body: payload,
+      headers,
+      timeoutMs,
+      mostBytes,
     }).catch((error: unknown) => {
       const isLate = (error as { readonly code?: unknown } | null)?.code === "ETIMEDOUT";
       throw failed(isLate ? "the request timed out" : errorText(error));

@@ -39,7 +39,9 @@ async function main(): Promise<void> {
     const pod = await startMetrics(started, cluster, 29_144);
     const target = { honor_labels: true, static_configs: [{ targets: [new URL(pod.url).host] }] };
     const prometheus = await startPrometheus(started, {
-      ...{ port: 29_195, intervalSeconds: INTERVAL_S, scrapes: [{ job_name: "mysql", ...target }] },
+      port: 29_195,
+      intervalSeconds: INTERVAL_S,
+      scrapes: [{ job_name: "mysql", ...target }],
     });
     await waitUntil(
       "the first Prometheus scrape",

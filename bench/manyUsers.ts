@@ -32,7 +32,9 @@ interface Reading {
 }
 
 const user = (name: string, spec: object): object => ({
-  ...{ apiVersion: API_VERSION, kind: "MySQLUser", metadata: { name, namespace: SHOP.namespace } },
+  apiVersion: API_VERSION,
+  kind: "MySQLUser",
+  metadata: { name, namespace: SHOP.namespace },
   spec: { cluster: SHOP.name, ...spec },
 });
 

@@ -65,9 +65,13 @@ test("a package's ConfigMaps are immutable and labelled", () => {
   const [piece] = piecesOf({ name: "agent", digest: "ab".repeat(32), pieces: 1 });
   if (!piece) throw new Error("the package has no ConfigMap");
   expect(packageConfigMap(piece, { data: "eA==", namespace: "retail" })).toEqual({
-    ...{ apiVersion: "v1", kind: "ConfigMap", immutable: true, binaryData: { "agent-0": "eA==" } },
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    immutable: true,
+    binaryData: { "agent-0": "eA==" },
     metadata: {
-      ...{ name: "porpoise-agent-abababababababab", namespace: "retail" },
+      name: "porpoise-agent-abababababababab",
+      namespace: "retail",
       labels: { "app.kubernetes.io/managed-by": "porpoise", "porpoise.dev/package": "agent" },
     },
   });

@@ -53,7 +53,9 @@ export async function writePlatforms(file: string, name: string, layouts: readon
     for (const { digest } of layers)
       if (!compressed.has(digest)) compressed.set(digest, await compress(pathOf(layout, digest), target));
     const manifest = {
-      ...{ schemaVersion: 2, mediaType: MEDIA.manifest, config: put(MEDIA.config, text) },
+      schemaVersion: 2,
+      mediaType: MEDIA.manifest,
+      config: put(MEDIA.config, text),
       layers: layers.map(({ digest }) => compressed.get(digest)),
     };
     const { architecture, os } = JSON.parse(text) as { architecture: string; os: string };

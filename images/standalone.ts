@@ -60,9 +60,19 @@ const ENDS = `process.on("SIGTERM", () => process.listenerCount("SIGTERM") === 1
 /** Bundles the checkout's module into the file `target`. @throws if the build fails. */
 export async function bundleStandalone(root: string, target: string): Promise<void> {
   await build({
-    ...{ absWorkingDir: root, entryPoints: ["pepr.ts"], outfile: target, bundle: true },
-    ...{ platform: "node", target: "node24", format: "cjs", keepNames: true, minify: true },
-    ...{ logLevel: "warning", legalComments: "none", lineLimit: 200, banner: { js: ENDS } },
+    absWorkingDir: root,
+    entryPoints: ["pepr.ts"],
+    outfile: target,
+    bundle: true,
+    platform: "node",
+    target: "node24",
+    format: "cjs",
+    keepNames: true,
+    minify: true,
+    logLevel: "warning",
+    legalComments: "none",
+    lineLimit: 200,
+    banner: { js: ENDS },
     plugins: [withFluentClient, withoutUnused, withoutTables],
   });
 }

@@ -120,7 +120,10 @@ describe("a member's keyring", () => {
       datadir: path("data"),
       command: [path("mysqld"), "--leading"],
       encryption: {
-        ...{ secretName: "vault", key: "key", secret: path("secret"), folder: path("memory") },
+        secretName: "vault",
+        key: "key",
+        secret: path("secret"),
+        folder: path("memory"),
         rotation: () => rotation,
         beside: [path("beside"), path("nowhere")],
       },

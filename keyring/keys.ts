@@ -52,8 +52,11 @@ const newestLogs = (server: string): RegExp => new RegExp(`^${logs(server, "(\\d
 const logsNow = (server: string): string => `MySQLReplicationKey_${server}`;
 
 const element = (data_id: string, data: Buffer): Element => ({
-  ...{ user: "", data_id, data_type: "AES" },
-  ...{ data: data.toString("hex").toUpperCase(), extension: [] },
+  user: "",
+  data_id,
+  data_type: "AES",
+  data: data.toString("hex").toUpperCase(),
+  extension: [],
 });
 
 const KEY_BYTES = 32;

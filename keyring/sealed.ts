@@ -72,8 +72,13 @@ export async function seal(text: string, userKey: Buffer): Promise<SealedKeyring
   const cipher = createCipheriv(CIPHER, key, iv);
   const data = Buffer.concat([cipher.update(text, "utf8"), cipher.final()]);
   return {
-    ...{ format: 1, keyId, salt: salt.toString("hex"), iv: iv.toString("hex") },
-    ...{ tag: cipher.getAuthTag().toString("hex"), data: data.toString("hex"), sha256: digestOf(text) },
+    format: 1,
+    keyId,
+    salt: salt.toString("hex"),
+    iv: iv.toString("hex"),
+    tag: cipher.getAuthTag().toString("hex"),
+    data: data.toString("hex"),
+    sha256: digestOf(text),
   };
 }
 

@@ -21,13 +21,16 @@ const SECRET = { apiVersion: "v1", kind: "Secret" } as const;
 
 /** The Porpoise kinds that are needed to reconcile a cluster in steady state. */
 const OURS: readonly Query[] = [MYSQLCLUSTER_KIND, MYSQLBACKUPSTORE_KIND].map((kind) => ({
-  ...{ apiVersion: API_VERSION, kind },
+  apiVersion: API_VERSION,
+  kind,
   trim: withOwnWords,
 }));
 
 /** Selects the objects of a built-in kind that have the cluster label. */
 const ofClusters = ({ apiVersion, kind }: WatchedKind): Query => ({
-  ...{ apiVersion, kind, labelled: [LABEL.cluster] },
+  apiVersion,
+  kind,
+  labelled: [LABEL.cluster],
   ...(kind === SECRET.kind && { metadataOnly: true, trim: nameOnly }),
 });
 

@@ -28,7 +28,8 @@ async function watched(namespaces: readonly string[], there: readonly KubeObject
   const failures: unknown[] = [];
   const query = { apiVersion: "porpoise.dev/v1", kind: "MySQLUser" };
   const lists = new WatchedLists(server, [query], {
-    ...{ namespaces, failed: (_query: Query, error: unknown) => void failures.push(error) },
+    namespaces,
+    failed: (_query: Query, error: unknown) => void failures.push(error),
   });
   expect(lists.list("MySQLUser", "retail")).toBeUndefined();
   lists.start();

@@ -40,7 +40,8 @@ function sourcesOf({ exporter, queries }: MetricsConfig): Sources {
   const log = complaints();
   const keeper = exporter && new LoginKeeper(exporter);
   return {
-    ...{ get, log },
+    get,
+    log,
     ...(keeper && { keepLogin: () => keeper.keep() }),
     ...(queries && { ask: (member, labels, signal) => askOwn(queries, member, { labels, signal, log }) }),
   };

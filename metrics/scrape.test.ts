@@ -4,14 +4,21 @@ import { loginFile } from "./login";
 import { onceFrom, scrape, type Sources } from "./scrape";
 
 const member = (instance: string, port?: number) => ({
-  ...{ instance, host: `${instance}.example`, healthPort: 8080 },
+  instance,
+  host: `${instance}.example`,
+  healthPort: 8080,
   ...(port !== undefined && { port }),
 });
 const config: MetricsConfig = {
-  ...{ namespace: "retail", cluster: "shop", listen: { port: 9104 } },
+  namespace: "retail",
+  cluster: "shop",
+  listen: { port: 9104 },
   members: [member("shop-0", 3306), member("shop-1", 3306), member("shop-witness")],
   exporter: {
-    ...{ url: "http://exporter", account: "", authority: "", login: "" },
+    url: "http://exporter",
+    account: "",
+    authority: "",
+    login: "",
     collectors: { each: ["global_status"], once: ["info_schema.tables"] },
   },
 };
@@ -22,7 +29,9 @@ function played(
 ): Sources & { readonly asked: string[]; readonly told: string[] } {
   const [asked, told]: [string[], string[]] = [[], []];
   return {
-    ...{ asked, told, log: (message) => void told.push(message) },
+    asked,
+    told,
+    log: (message) => void told.push(message),
     get: async (text) => {
       asked.push(text);
       const url = new URL(text);

@@ -8,15 +8,25 @@ import { askRoute, olderRoute } from "./ask";
 
 const status = { name: "s-0", clusterId: "a", term: 3 } as MemberStatus;
 const replica = (instance: string, serves: boolean): Route => ({
-  ...{ tag: "x", instance, serves, ip: `10.0.0.${instance.at(-1)}`, clusterId: "a", formerClusterIds: [] },
-  ...{ term: 3, leads: false, others: [] },
+  tag: "x",
+  instance,
+  serves,
+  ip: `10.0.0.${instance.at(-1)}`,
+  clusterId: "a",
+  formerClusterIds: [],
+  term: 3,
+  leads: false,
+  others: [],
 });
 const asked = { address: "10.0.0.9", leads: true, serves: false };
 
 test("derives the readers from the other agents when the primary's agent has no /route", () => {
   const last = [replica("s-1", true), replica("s-2", false)];
   expect(olderRoute(status, { ...asked, last })).toMatchObject({
-    ...{ instance: "s-0", ip: "10.0.0.9", term: 3, leads: true },
+    instance: "s-0",
+    ip: "10.0.0.9",
+    term: 3,
+    leads: true,
     readers: [{ instance: "s-1", ip: "10.0.0.1" }],
   });
 });

@@ -104,7 +104,15 @@ export function olderRoute(status: MemberStatus, { address: ip, leads, serves, l
   const replicas = last.filter((one) => one.serves && !one.leads && one.instance !== instance);
   const places: readonly Place[] = replicas.map((one) => ({ instance: one.instance, ip: one.ip }));
   return {
-    ...{ tag: OLDER, instance, clusterId, formerClusterIds, term, leads, serves, ip, others: [] },
+    tag: OLDER,
+    instance,
+    clusterId,
+    formerClusterIds,
+    term,
+    leads,
+    serves,
+    ip,
+    others: [],
     ...(leads && { readers: places.length > 0 ? places : [{ instance, ip }] }),
   };
 }

@@ -5,8 +5,15 @@ import { hear, nothingOf, wantedOf, type Known } from "./known";
 
 const place = (instance: string): Place => ({ instance, ip: `10.0.0.${instance.at(-1)}` });
 const said = (instance: string, term: number, more: Partial<Route> = {}): Route => ({
-  ...{ tag: "", clusterId: "a", formerClusterIds: [], leads: false, serves: true, others: [] },
-  ...{ ...place(instance), term, ...more },
+  tag: "",
+  clusterId: "a",
+  formerClusterIds: [],
+  leads: false,
+  serves: true,
+  others: [],
+  ...place(instance),
+  term,
+  ...more,
 });
 const leads = (instance: string, term: number, readers?: readonly Place[]): Route =>
   said(instance, term, { leads: true, serves: false, ...(readers && { readers }) });

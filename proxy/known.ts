@@ -20,7 +20,11 @@ export interface Known {
 }
 
 export const nothingOf = (clusterId: string): Known => ({
-  ...{ clusterId, term: 0, isOpen: false, readers: [], closed: [] },
+  clusterId,
+  term: 0,
+  isOpen: false,
+  readers: [],
+  closed: [],
 });
 
 export function hear(before: Known, route: Route): Known {

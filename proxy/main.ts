@@ -27,7 +27,9 @@ function main([file]: readonly string[]): void {
   const front = config.proxy === "proxysql" ? proxysqlFront(config, log) : haproxyFront(config, log);
   let known = nothingOf(config.clusterId);
   new Agents({
-    ...{ config, log, ...(front.holds && { holder: randomUUID() }) },
+    config,
+    log,
+    ...(front.holds && { holder: randomUUID() }),
     heard(route) {
       const before = known;
       known = hear(known, route);

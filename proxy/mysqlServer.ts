@@ -16,8 +16,16 @@ interface Accepted extends Connection {
 
 /** Text in utf8mb4. */
 const COLUMN = {
-  ...{ catalog: "def", schema: "", table: "", orgTable: "", orgName: "" },
-  ...{ characterSet: 45, columnLength: 1_024, columnType: 0xfd, flags: 0, decimals: 0 },
+  catalog: "def",
+  schema: "",
+  table: "",
+  orgTable: "",
+  orgName: "",
+  characterSet: 45,
+  columnLength: 1_024,
+  columnType: 0xfd,
+  flags: 0,
+  decimals: 0,
 };
 /** LONG_PASSWORD, CONNECT_WITH_DB, PROTOCOL_41, TRANSACTIONS, SECURE_CONNECTION, PLUGIN_AUTH. */
 const CAPABILITIES = 0x1 | 0x8 | 0x200 | 0x2000 | 0x8000 | 0x80000;
@@ -92,7 +100,11 @@ function greet(connection: Accepted, serverVersion: string): void {
     writePacket.call(connection, packet);
   };
   connection.serverHandshake({
-    ...{ protocolVersion: 10, serverVersion, connectionId: 1, statusFlags: 2, characterSet: 45 },
+    protocolVersion: 10,
+    serverVersion,
+    connectionId: 1,
+    statusFlags: 2,
+    characterSet: 45,
     capabilityFlags: CAPABILITIES,
     authCallback: (_: unknown, done: (error: null) => void) => {
       done(null);

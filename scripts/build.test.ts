@@ -6,8 +6,14 @@ import { CHECKOUT } from "./lib/directories";
 
 test("the source list that triggers a rebuild covers every file that the module imports", async () => {
   const { metafile } = await build({
-    ...{ absWorkingDir: CHECKOUT, entryPoints: ["pepr.ts"], outfile: "module.js" },
-    ...{ bundle: true, packages: "external", platform: "node", write: false, metafile: true },
+    absWorkingDir: CHECKOUT,
+    entryPoints: ["pepr.ts"],
+    outfile: "module.js",
+    bundle: true,
+    packages: "external",
+    platform: "node",
+    write: false,
+    metafile: true,
   });
   const known = new Set(moduleSources());
   const inputs = Object.keys(metafile.inputs);

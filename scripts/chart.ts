@@ -219,7 +219,9 @@ function deploymentTemplate(manifest: Manifest): Manifest {
   };
   const containers = template.spec.containers.map((container) => ({
     ...container,
-    ...{ image, imagePullPolicy, resources },
+    image,
+    imagePullPolicy,
+    resources,
     ports: (container.ports ?? []).map((one) =>
       one.name === WEBHOOK_PORT_NAME ? { ...one, containerPort: value(".Values.webhook.port") } : one,
     ),
@@ -232,7 +234,9 @@ function deploymentTemplate(manifest: Manifest): Manifest {
   );
   const installers = template.spec.initContainers?.map((one) => ({
     ...one,
-    ...{ image, imagePullPolicy, resources },
+    image,
+    imagePullPolicy,
+    resources,
   }));
   const pod = {
     ...template.spec,

@@ -14,10 +14,17 @@ interface Package {
 /** Lists the packages that esbuild includes when it bundles these entry points. */
 export async function bundledPackages(root: string, entryPoints: string[]): Promise<readonly Package[]> {
   const { metafile } = await build({
-    ...{ absWorkingDir: root, entryPoints, outdir: "out", bundle: true, write: false, metafile: true },
-    ...{ platform: "node", logLevel: "error" },
+    absWorkingDir: root,
+    entryPoints,
+    outdir: "out",
+    bundle: true,
+    write: false,
+    metafile: true,
+    platform: "node",
+    logLevel: "error",
     // As in the published package, leave out the code that builds the console page in a checkout.
-    ...{ minifySyntax: true, define: { PORPOISE_CONSOLE_PAGE: '""' } },
+    minifySyntax: true,
+    define: { PORPOISE_CONSOLE_PAGE: '""' },
   });
   const folders = Object.keys(metafile.inputs).flatMap(
     (path) => /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(path)?.[1] ?? [],

@@ -138,7 +138,12 @@ function optionsOf(read: (file: string) => string): Record<string, string> {
 }
 
 const TYPES: Readonly<Record<string, string>> = {
-  ...{ bool: "Boolean", int: "Integer", number: "Numeric", enum: "Enumeration", set: "Set", text: "" },
+  bool: "Boolean",
+  int: "Integer",
+  number: "Numeric",
+  enum: "Enumeration",
+  set: "Set",
+  text: "",
 };
 
 /** Uses the option's type in 9.7, or infers it from the range if 9.7 does not have the option. */

@@ -27,14 +27,18 @@ async function prepare(): Promise<void> {
   mkdirSync(FOLDER, { recursive: true });
   writeFileSync(join(FOLDER, PARTS_FILE), JSON.stringify(slimmed(builtParts())));
   await bundle({
-    ...{
-      absWorkingDir: CHECKOUT,
-      entryPoints: ["cli/main.ts"],
-      bundle: true,
-      define: await pageDefinition(),
-    },
-    ...{ platform: "node", target: "node20", format: "cjs", minify: true, keepNames: true },
-    ...{ outfile: join(FOLDER, "program.js"), legalComments: "none", logLevel: "warning" },
+    absWorkingDir: CHECKOUT,
+    entryPoints: ["cli/main.ts"],
+    bundle: true,
+    define: await pageDefinition(),
+    platform: "node",
+    target: "node20",
+    format: "cjs",
+    minify: true,
+    keepNames: true,
+    outfile: join(FOLDER, "program.js"),
+    legalComments: "none",
+    logLevel: "warning",
     plugins: [loginsAlone],
   });
   writeFileSync(join(FOLDER, "licences.txt"), await licences(CHECKOUT, ["cli/main.ts", PAGE, ...IN_PODS]));

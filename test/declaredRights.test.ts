@@ -52,8 +52,12 @@ function watched(): ReadonlySet<string> {
   };
   const silent = () => undefined;
   const cache = createWatchCache(source, {
-    ...{ namespaces: [], refusals: { refused: silent, granted: silent }, board: new WatchBoard(() => 0) },
-    ...{ log: { info: silent, warn: silent, error: silent }, watches: describeWatches(), enqueue: silent },
+    namespaces: [],
+    refusals: { refused: silent, granted: silent },
+    board: new WatchBoard(() => 0),
+    log: { info: silent, warn: silent, error: silent },
+    watches: describeWatches(),
+    enqueue: silent,
   });
   cache.start();
   cache.stop();

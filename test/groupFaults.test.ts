@@ -15,13 +15,20 @@ const NOW = 100_000;
 
 const ALL: LastGroup = { term: 3, view: 7, members: [A, B, C] };
 const WANTED: Wanted = {
-  ...{ members: ["shop-0", "shop-1", "shop-2"], initialised: true, stopped: false },
-  ...{ lacksBackup: false, published: "" },
+  members: ["shop-0", "shop-1", "shop-2"],
+  initialised: true,
+  stopped: false,
+  lacksBackup: false,
+  published: "",
 };
 
 /** The report of a member with `n` transactions that has been outside any group since a complete outage. */
 const out = (from: string, n: number, more: Partial<Account> = {}): Account => ({
-  ...{ from, term: 3, standing: "out", has: rows(n), group: ALL },
+  from,
+  term: 3,
+  standing: "out",
+  has: rows(n),
+  group: ALL,
   ...more,
 });
 const inside = (from: string, n: number, lists: readonly string[] = [A, B, C]): Account =>
@@ -30,7 +37,8 @@ const inside = (from: string, n: number, lists: readonly string[] = [A, B, C]): 
 /** A report that was received recently and has been stable for a while. */
 const heard = (account: Account, more: Partial<Heard> = {}): Heard => ({
   ...account,
-  ...{ at: NOW - 200, since: NOW - 10_000 },
+  at: NOW - 200,
+  since: NOW - 10_000,
   ...more,
 });
 

@@ -71,7 +71,9 @@ const WRITTEN: Readonly<Record<string, readonly object[]>> = {
   reports: [
     { isComplete: false, users: [], databases: [] },
     {
-      ...{ revision: "5e1f", isComplete: true, waitsFor: "mysqld to run" },
+      revision: "5e1f",
+      isComplete: true,
+      waitsFor: "mysqld to run",
       users: [{ owner: "retail/api", state: "applied", hasPasswords: true, hosts: ["%"] }],
       databases: [{ owner: "retail/shop", state: "refused", why: "it is taken" }],
     },

@@ -62,7 +62,9 @@ export class AdmissionMetrics {
     };
     for (const [each, help] of Object.entries(gauges))
       new Gauge({
-        ...{ name: each, help, registers },
+        name: each,
+        help,
+        registers,
         collect() {
           this.set(certificateEnds());
         },

@@ -85,7 +85,8 @@ describe("saving discarded transactions", () => {
   const place = (at = 0) => ({ directory: join(directory, "discarded"), serverUuid: A, at: new Date(at) });
   const name = `1970-01-01T00-00-00-000Z-${A}`;
   const discard = async (gtids: string, lacks?: string) => ({
-    ...{ gtids, lacks },
+    gtids,
+    lacks,
     pieces: (await locate(await logs(...month), parseGtidSet(gtids))).pieces,
   });
 

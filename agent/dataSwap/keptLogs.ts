@@ -13,7 +13,9 @@ export async function keepLogKeys(env: AgentEnv, { take }: Pick<SwapOrder, "take
   if (encryption === undefined || take !== "prepared") return;
   const { paths, mysqld: command } = env;
   const keeper = new KeyringKeeper({
-    ...{ command, encryption, datadir: paths.datadir },
+    command,
+    encryption,
+    datadir: paths.datadir,
     log: (text, fields) => log.info(fields ?? {}, text),
   });
   await keeper.keepLogKeysOf(paths.former);

@@ -26,8 +26,11 @@ beforeEach(async () => {
   volume = await mkdtemp(join(tmpdir(), "swap-"));
   const at = (name: string): string => join(volume, name);
   paths = {
-    ...{ datadir: at("mysql"), agentState: at("agent"), former: at("restore/former") },
-    ...{ prepared: at("restore/prepared"), preparedNote: at("restore/prepared.json") },
+    datadir: at("mysql"),
+    agentState: at("agent"),
+    former: at("restore/former"),
+    prepared: at("restore/prepared"),
+    preparedNote: at("restore/prepared.json"),
   };
   const store = await openStore(paths.agentState, "shop-0");
   const config = { term: 4, version: 1, voters: [store.durable.memberId, "shop-1.x"], witnesses: [], k: 1 };
@@ -87,7 +90,11 @@ describe.each(kills)("a swap that is killed $when change $at", ({ at, when }) =>
       const { durable, host } = await openStore(paths.agentState, "shop-0");
       const { memberId } = durable;
       expect(durable).toMatchObject({
-        ...{ clusterId: NEXT, former: [FORMER], term: 5, vote: memberId, tail: false },
+        clusterId: NEXT,
+        former: [FORMER],
+        term: 5,
+        vote: memberId,
+        tail: false,
         config: { term: 5, version: 1, voters: [memberId], witnesses: [], k: 0 },
         left: [{ member: "shop-1.x", address: "" }],
       });

@@ -81,7 +81,7 @@ async function fencedRoute(status: MemberStatus, after: string | undefined): Pro
   const tag = `fenced-${term}`;
   if (after === tag) await sleep(ROUTE_HOLD_MS);
   const nobody = { leads: false, serves: false, ip: "", others: [] };
-  return { ...{ tag, instance, clusterId, formerClusterIds, term }, ...nobody };
+  return { tag, instance, clusterId, formerClusterIds, term, ...nobody };
 }
 
 /**

@@ -367,8 +367,16 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     const { ms, caughtUp } = this.lag;
     const { version, purged, offline } = look;
     this.last = {
-      ...{ version, executed, received, purged, readOnly, offline, caughtUp, serverUuid: uuid },
-      ...{ lagMs: writable ? undefined : ms, ...this.counts.last },
+      version,
+      executed,
+      received,
+      purged,
+      readOnly,
+      offline,
+      caughtUp,
+      serverUuid: uuid,
+      lagMs: writable ? undefined : ms,
+      ...this.counts.last,
     };
   }
 }

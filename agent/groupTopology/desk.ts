@@ -41,8 +41,14 @@ export class Desk {
 
   constructor(readonly ports: DeskPorts) {
     this.now = {
-      ...{ durable: ports.store.durable, mysqld: "down", others: [], leadership: "none" },
-      ...{ order: { do: "wait", reason: "starting" }, isEnding: false, lagMs: 0, address: ports.address },
+      durable: ports.store.durable,
+      mysqld: "down",
+      others: [],
+      leadership: "none",
+      order: { do: "wait", reason: "starting" },
+      isEnding: false,
+      lagMs: 0,
+      address: ports.address,
     };
   }
 

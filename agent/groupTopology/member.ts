@@ -66,7 +66,12 @@ export function isConfirmed(state: GroupState, now: number): boolean {
 
 export const readersOf = (state: GroupState, now: number): readonly Reader[] =>
   recent(state.others, now).map(({ from, address, serving, lagMs, standing, writes }) => ({
-    ...{ instance: instanceOfMember(from), ip: address, serving, lagMs, follows: standing === "in", writes },
+    instance: instanceOfMember(from),
+    ip: address,
+    serving,
+    lagMs,
+    follows: standing === "in",
+    writes,
   }));
 
 /** After a switchover, writers wait until the target has applied its backlog. */

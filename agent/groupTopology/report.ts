@@ -78,8 +78,12 @@ function missingOf(
 }
 
 const peerOf = ({ from, at, standing, lagMs }: HeardAccount, now: number): PeerStatus => ({
-  ...{ memberId: from, name: instanceOfMember(from), role: "voter" },
-  ...{ answeredMsAgo: Math.max(0, Math.round(now - at)), receiving: standing === "in", lagMs },
+  memberId: from,
+  name: instanceOfMember(from),
+  role: "voter",
+  answeredMsAgo: Math.max(0, Math.round(now - at)),
+  receiving: standing === "in",
+  lagMs,
 });
 
 /** Describes what the member is doing or waiting for. */

@@ -122,13 +122,22 @@ export function accountOf(state: GroupState): GroupAccount {
   const isWhole = standing !== "down" && !durable.cloning;
   return {
     type: "groupAccount",
-    ...{ clusterId: durable.clusterId, from: durable.memberId, term: durable.term, standing },
-    ...{ has: isWhole ? look?.received : undefined, purged: look?.purged, group: lastGroupOf(durable) },
+    clusterId: durable.clusterId,
+    from: durable.memberId,
+    term: durable.term,
+    standing,
+    has: isWhole ? look?.received : undefined,
+    purged: look?.purged,
+    group: lastGroupOf(durable),
     ...insideOf(state),
-    ...{ asks, agreedTo: durable.vote, serverUuid: look?.uuid },
+    asks,
+    agreedTo: durable.vote,
+    serverUuid: look?.uuid,
     ...marksOf(state),
     handsOver:
       (leadership === "ending" && (doing === "hand over" || doing === "leave" || isEnding)) || undefined,
-    ...{ serving: standing === "in" && look?.offline === false, lagMs: state.lagMs, address: state.address },
+    serving: standing === "in" && look?.offline === false,
+    lagMs: state.lagMs,
+    address: state.address,
   };
 }

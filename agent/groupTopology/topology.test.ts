@@ -22,9 +22,17 @@ afterEach(() => {
 async function start(): Promise<Played[]> {
   const members = NAMES.map((name) => ({ name, role: "voter" as const }));
   intent = {
-    ...{ epoch: 1, generation: 1, clusterId: CLUSTER, formerClusterIds: [], members, initialised: false },
-    ...{ timing: { heartbeatMs: 150, electionTimeoutMs: 1_000 }, autoFailover: true },
-    ...{ maxLagMs: 10_000, usePrimary: "fallback", onlineConfig: {} },
+    epoch: 1,
+    generation: 1,
+    clusterId: CLUSTER,
+    formerClusterIds: [],
+    members,
+    initialised: false,
+    timing: { heartbeatMs: 150, electionTimeoutMs: 1_000 },
+    autoFailover: true,
+    maxLagMs: 10_000,
+    usePrimary: "fallback",
+    onlineConfig: {},
   };
   const group = new PlayedGroup();
   for (const name of NAMES) all.set(name, new Played(name, group));
@@ -45,14 +53,12 @@ async function begin(played: Played): Promise<void> {
     },
   };
   const topology = createGroupTopology({
-    ...{
-      instance: name,
-      store,
-      mysqld: port as GroupPort,
-      intent: () => intent,
-      clock: clockOf(played),
-      log: silentLog,
-    },
+    instance: name,
+    store,
+    mysqld: port as GroupPort,
+    intent: () => intent,
+    clock: clockOf(played),
+    log: silentLog,
     peers: {
       sendByName: (to, message) => {
         const other = all.get(to);
@@ -70,7 +76,8 @@ async function begin(played: Played): Promise<void> {
       follow: () => undefined,
     },
     traffic: { message: () => undefined, verb: () => undefined },
-    ...{ addressOf: (instance: string) => `${instance}:3306`, ip: name },
+    addressOf: (instance: string) => `${instance}:3306`,
+    ip: name,
     exit: () => Promise.resolve(void (played.isGone = true)),
     fatal: (error) => {
       throw error;

@@ -59,7 +59,12 @@ class GroupTopology implements Topology {
   constructor(private readonly options: GroupOptions) {
     const { mysqld, store, ip, clock, log, fatal, publications } = options;
     this.loop = new GroupLoop({
-      ...{ mysqld, store, address: ip, clock, log, fatal },
+      mysqld,
+      store,
+      address: ip,
+      clock,
+      log,
+      fatal,
       wanted: () => this.wanted(),
       place: () => this.place(),
       tell: (account) => {
@@ -172,8 +177,12 @@ class GroupTopology implements Topology {
       const { look, durable } = this.loop.state;
       const obstacle = obstacleOf(this.loop.state);
       return {
-        ...{ obstacle, waitsForOthers: false, isStuck: true, received: look?.received ?? "" },
-        ...{ lastEpoch: durable.term, receivedEpoch: durable.term },
+        obstacle,
+        waitsForOthers: false,
+        isStuck: true,
+        received: look?.received ?? "",
+        lastEpoch: durable.term,
+        receivedEpoch: durable.term,
       };
     },
     begin: () => undefined, // mysqld runs regardless of the group's state.

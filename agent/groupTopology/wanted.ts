@@ -9,9 +9,14 @@ export function wantedOf(intent: Intent, durable: GroupState["durable"], isResto
   const { initialised, clusterId, formerClusterIds } = intent;
   const wanted: WantedCluster = {
     members: intent.members.filter(({ role }) => role === "voter").map(({ name }) => name),
-    ...{ initialised, clusterId, formerClusterIds, published: intent.published ?? "" },
-    ...{ stopped: intent.stopped === true, lacksBackup: intent.restored === true && !isRestored },
-    ...{ isMulti: intent.writers !== undefined, readOnly: intent.readOnly === true },
+    initialised,
+    clusterId,
+    formerClusterIds,
+    published: intent.published ?? "",
+    stopped: intent.stopped === true,
+    lacksBackup: intent.restored === true && !isRestored,
+    isMulti: intent.writers !== undefined,
+    readOnly: intent.readOnly === true,
   };
   // After a recovery or in-place restore, the controller learns the new cluster ID only from its first
   // primary.

@@ -67,12 +67,16 @@ describe("replica probe", () => {
     {
       name: "passes on the primary with usePrimary: always",
       member: { role: "primary" },
-      ...{ canCommit: true, usePrimary: "always", serves: true },
+      canCommit: true,
+      usePrimary: "always",
+      serves: true,
     },
     {
       name: "fails on a primary that cannot commit, even with usePrimary: always",
       member: { role: "primary" },
-      ...{ canCommit: false, usePrimary: "always", serves: false },
+      canCommit: false,
+      usePrimary: "always",
+      serves: false,
     },
   ];
   test.each(cases)("$name", ({ member, canCommit = false, usePrimary = "fallback", snapshot, serves }) => {

@@ -9,12 +9,16 @@ import type { AgentApi } from "./apps";
 import { openIntentStore } from "./intent";
 
 const intent: Intent = {
-  ...{ epoch: 1_000, generation: 4, clusterId: "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10" },
+  epoch: 1_000,
+  generation: 4,
+  clusterId: "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10",
   members: [{ name: "shop-0", role: "voter" }],
   formerClusterIds: [],
   initialised: true,
   timing: { heartbeatMs: 150, electionTimeoutMs: 1_000 },
-  ...{ autoFailover: true, maxLagMs: 10_000, usePrimary: "fallback" },
+  autoFailover: true,
+  maxLagMs: 10_000,
+  usePrimary: "fallback",
   onlineConfig: { binlog_expire_logs_seconds: "3600" },
 };
 const newer: Intent = { ...intent, generation: 5, onlineConfig: { binlog_expire_logs_seconds: "60" } };

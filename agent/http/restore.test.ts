@@ -78,9 +78,13 @@ describe("restore request", () => {
       writeFileSync(at(name), "");
     }
     const paths = {
-      ...{ datadir: at("mysql"), agentState: at("agent"), former: at("restore/former") },
-      ...{ prepared: at("restore/prepared"), preparedNote: at("restore/prepared.json") },
-      ...{ mysqlSocket: at("mysqld.sock"), secrets: at("secrets") },
+      datadir: at("mysql"),
+      agentState: at("agent"),
+      former: at("restore/former"),
+      prepared: at("restore/prepared"),
+      preparedNote: at("restore/prepared.json"),
+      mysqlSocket: at("mysqld.sock"),
+      secrets: at("secrets"),
     };
     const post = (event: Event): void => void posted.push(event);
     restoring = createRestoring({

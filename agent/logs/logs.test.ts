@@ -31,8 +31,14 @@ describe("slow log parser", () => {
     const text = [START, slow("SELECT 1,\n'a;\nb'", "use `shop`;\n"), START, slow("SELECT 2")].join("\n");
     const [first, second] = entriesOf(new SlowLog(), text);
     expect(first).toEqual({
-      ...{ time: "2026-12-23T01:14:15.978261Z", thread: 8, command: "Query", user: "app", host: "localhost" },
-      ...{ database: "shop", text: "SELECT 1,\n'a;\nb'", isDoubtful: false },
+      time: "2026-12-23T01:14:15.978261Z",
+      thread: 8,
+      command: "Query",
+      user: "app",
+      host: "localhost",
+      database: "shop",
+      text: "SELECT 1,\n'a;\nb'",
+      isDoubtful: false,
       slow: { seconds: 1.500431, lockSeconds: 0.000002, rowsSent: 1, rowsExamined: 1000 },
     });
     expect([second?.text, second?.isDoubtful]).toEqual(["SELECT 2", false]);
@@ -76,7 +82,11 @@ test("parses logins, multi-line statements and logouts from the general log", ()
 });
 
 const entry = (text: string, command = "Query"): Entry => ({
-  ...{ time: "2026-12-23T01:14:15Z", thread: 8, command, text, isDoubtful: false },
+  time: "2026-12-23T01:14:15Z",
+  thread: 8,
+  command,
+  text,
+  isDoubtful: false,
 });
 
 test.each([
@@ -103,7 +113,8 @@ test("omits values from a log line even if MySQL cannot compute a digest", () =>
   expect(lineOf(about, secret, { withValues: false }).statement).toBe("INSERT INTO …");
   const digest = { digest: "ab12", text: "INSERT INTO `cards` VALUES (?)" };
   expect(lineOf(about, secret, { withValues: false, digest })).toMatchObject({
-    ...{ digest: "ab12", statement: "INSERT INTO `cards` VALUES (?)" },
+    digest: "ab12",
+    statement: "INSERT INTO `cards` VALUES (?)",
   });
   expect(lineOf(about, secret, { withValues: true, digest }).statement).toBe(secret.text);
 });

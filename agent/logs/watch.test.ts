@@ -4,7 +4,11 @@ import type { TableReader } from "../replication/control";
 import { LogWatch } from "./watch";
 
 const OFF = {
-  ...{ slow_on: 0, slow_path: "slow.log", general_on: 0, general_path: "general.log", datadir: "/nowhere/" },
+  slow_on: 0,
+  slow_path: "slow.log",
+  general_on: 0,
+  general_path: "general.log",
+  datadir: "/nowhere/",
 };
 
 test("uses only the session that is already open while both logs are disabled", async () => {

@@ -26,7 +26,9 @@ export async function explain(
       return { noPlan: "EXPLAIN runs as the application account, and this cluster has none" };
     const { username: user, password } = app;
     const connection = await connect({
-      ...{ socketPath: paths.socket, user, password },
+      socketPath: paths.socket,
+      user,
+      password,
       ...(database !== undefined && { database }),
       multipleStatements: false,
     });

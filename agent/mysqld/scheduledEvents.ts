@@ -116,8 +116,14 @@ export function scheduled(row: Row): Scheduled {
   const text = (name: string): string => String(row[name]);
   const [altered, mayHaveRun] = [Number(row["altered"]), Number(row["mayHaveRun"]) === 1];
   return {
-    ...{ schema: text("schema"), name: text("name"), definer: text("definer"), status: text("status") },
-    ...{ altered, mayHaveRun, charset: text("charset"), collation: text("collation") },
+    schema: text("schema"),
+    name: text("name"),
+    definer: text("definer"),
+    status: text("status"),
+    altered,
+    mayHaveRun,
+    charset: text("charset"),
+    collation: text("collation"),
   };
 }
 

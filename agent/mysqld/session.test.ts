@@ -23,8 +23,12 @@ async function serverAt(socketPath: string): Promise<{ readonly ended: number[] 
       Object.assign(connection, { sequenceId: 0 });
     };
     connection.serverHandshake({
-      ...{ protocolVersion: 10, serverVersion: "9.7.4", statusFlags: 2, characterSet: 45 },
-      ...{ connectionId, capabilityFlags: 0xffffff },
+      protocolVersion: 10,
+      serverVersion: "9.7.4",
+      statusFlags: 2,
+      characterSet: 45,
+      connectionId,
+      capabilityFlags: 0xffffff,
       authCallback: (_: unknown, accept: () => void) => answer(accept),
     });
     connection.on("stmt_prepare", () => answer(() => connection.writeOk())); // mysql2 reports a SET as this event.

@@ -2,7 +2,13 @@ import { expect, test } from "vitest";
 import { unfinished } from "./unfinished";
 
 const session = (Id: number, Command: string, Time: number, more: object = {}) => ({
-  ...{ Id, Command, Time, User: "app", Host: "10.0.0.7:51234", State: "", Info: null },
+  Id,
+  Command,
+  Time,
+  User: "app",
+  Host: "10.0.0.7:51234",
+  State: "",
+  Info: null,
   ...more,
 });
 const transaction = (id: number, changed: number, seconds: number) => ({ id, changed, seconds });

@@ -68,7 +68,8 @@ async function agent(self: string, port: number, { hasWires = true, certificates
   const api = { membersPort: () => undefined, raft: (body: unknown) => hear("request", body) };
   const isAgent = agentChecker(() => [HOST]);
   const server = await listenSecure(secureApp(api as Partial<AgentApi> as AgentApi, isAgent), agents, {
-    ...{ host: "127.0.0.1", port: 0 },
+    host: "127.0.0.1",
+    port: 0,
     ...(hasWires && { wires: { isAgent, peers } }),
   });
   const close = () => (peers.close(), server.close());

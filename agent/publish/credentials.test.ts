@@ -33,7 +33,11 @@ beforeEach(async () => {
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   target = await createKubeTarget({
-    ...{ cluster: "shop", namespace: "retail", pod: "shop-0-0", podIp: "10.0.0.1", instance: "shop-0" },
+    cluster: "shop",
+    namespace: "retail",
+    pod: "shop-0-0",
+    podIp: "10.0.0.1",
+    instance: "shop-0",
     host: "127.0.0.1",
     port: (server.address() as AddressInfo).port,
     serviceAccount: directory,

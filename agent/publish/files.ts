@@ -66,7 +66,8 @@ function stored({ term, clusterId, version, endpoints }: SliceFile): StoredSlice
 
 const replace = (file: string, content: object): Promise<void> =>
   replaceFile(file, JSON.stringify(content), {
-    ...{ synced: "nothing", mode: 0o644 },
+    synced: "nothing",
+    mode: 0o644,
     temporary: `${file}.${process.pid}.tmp`, // Members share the folder.
   });
 

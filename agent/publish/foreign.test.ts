@@ -88,7 +88,11 @@ test("leaves a foreign slice unchanged, reports it once and publishes as soon as
   const log: Log = { debug: quiet, info: quiet, error: quiet, warn: (fields) => void logged.push(fields) };
   const state = leader();
   const publisher = createPublisher({
-    ...{ self, target, log, now: () => 0, refreshEveryMs: 1_000 },
+    self,
+    target,
+    log,
+    now: () => 0,
+    refreshEveryMs: 1_000,
     topology: topologyOf(() => state, { now: () => 0 }),
     intent: () => ({ members: [{ name: "shop-1", role: "voter" }] }) as unknown as Intent,
     askPeer: () => Promise.reject(new Error("nobody else may write it either")),

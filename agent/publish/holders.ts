@@ -33,7 +33,8 @@ export class Holders {
     const { told, isOpen = true } = this.known.get(name) ?? {};
     const hasDone = told !== undefined && told.tag === after;
     this.known.set(name, {
-      ...{ askedAt: this.now(), isOpen: hasDone ? told.leads : isOpen },
+      askedAt: this.now(),
+      isOpen: hasDone ? told.leads : isOpen,
       ...(told && { told }),
     });
     for (const look of this.waiting) look();

@@ -26,8 +26,15 @@ let writer: ConditionalWriter;
 beforeEach(async () => {
   ({ api, directory } = await fakeApiServerFor("owners"));
   target = await createKubeTarget({
-    ...{ cluster: "shop", namespace: "retail", pod: "shop-0-0", podIp: "10.0.0.1", instance: "shop-0" },
-    ...{ host: "127.0.0.1", port: api.port, serviceAccount: directory, timeoutMs: 5_000 },
+    cluster: "shop",
+    namespace: "retail",
+    pod: "shop-0-0",
+    podIp: "10.0.0.1",
+    instance: "shop-0",
+    host: "127.0.0.1",
+    port: api.port,
+    serviceAccount: directory,
+    timeoutMs: 5_000,
   });
   writer = new ConditionalWriter(target.slices);
 });

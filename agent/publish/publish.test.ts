@@ -54,7 +54,9 @@ beforeEach(async () => {
   target = await createKubeTarget({
     cluster: "shop",
     namespace: "retail",
-    ...{ pod: "shop-0-0", podIp: self.ip, instance: "shop-0" },
+    pod: "shop-0-0",
+    podIp: self.ip,
+    instance: "shop-0",
     host: "127.0.0.1",
     port: api.port,
     serviceAccount: directory,

@@ -30,7 +30,8 @@ beforeEach(async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"] });
   [stored, written, wanted] = [new Map(), [], members];
   const target: PublishTarget = {
-    ...{ syncMs: 0, lateMs: 0 },
+    syncMs: 0,
+    lateMs: 0,
     slices: {
       read: (service) => Promise.resolve(stored.get(service)),
       write(request: PublishRequest) {
@@ -60,7 +61,11 @@ beforeEach(async () => {
   });
   const now = (): number => performance.now();
   publisher = createPublisher({
-    ...{ self, target, log: silentLog, refreshEveryMs: LOOK_MS, now },
+    self,
+    target,
+    log: silentLog,
+    refreshEveryMs: LOOK_MS,
+    now,
     topology: topologyOf(() => state, { now }),
     intent: () => ({ members: wanted, maxLagMs: 1_000, usePrimary: "never" }) as unknown as Intent,
     askPeer: () => Promise.reject(new Error("not expected")),

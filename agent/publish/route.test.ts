@@ -7,7 +7,11 @@ import { RouteTeller } from "./route";
 
 const self = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" };
 const reader = (instance: string, lagMs = 0): Reader => ({
-  ...{ instance, lagMs, serving: true, follows: true, ip: `10.0.0.${Number(instance.at(-1)) + 1}` },
+  instance,
+  lagMs,
+  serving: true,
+  follows: true,
+  ip: `10.0.0.${Number(instance.at(-1)) + 1}`,
 });
 
 let world: { now: number; leads: boolean; serves: boolean; epoch: number; isEnding: boolean };

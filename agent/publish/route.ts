@@ -90,8 +90,13 @@ export class RouteTeller {
     const leads = topology.canCommit();
     const readers = leads ? this.readers() : undefined;
     const told = {
-      ...{ instance: self.instance, clusterId, formerClusterIds, term, leads },
-      ...{ serves: !isEnding && serves(), ip: self.ip },
+      instance: self.instance,
+      clusterId,
+      formerClusterIds,
+      term,
+      leads,
+      serves: !isEnding && serves(),
+      ip: self.ip,
       ...(readers && { readers }),
       others: [...others()].sort(),
     };

@@ -96,9 +96,13 @@ test("a new leader publishes both primary slices and empties both when its pod t
   } as unknown as Intent;
   const now = (): number => performance.now();
   publisher = createPublisher({
-    ...{ self, target, log: silentLog, now, intent: () => intent },
+    self,
+    target,
+    log: silentLog,
+    now,
+    intent: () => intent,
     topology: topologyOf(() => state, { now }),
-    ...{ askPeer: async () => ({ result: "unreachable", reason: "none" }) },
+    askPeer: async () => ({ result: "unreachable", reason: "none" }),
   });
   api.touch("shop-primary", 2, "10.0.0.9");
   api.touch("shop-primary.second", 2, "fd00::9");

@@ -24,8 +24,15 @@ let publisher: Publisher | undefined;
 beforeEach(async () => {
   ({ api, directory } = await fakeApiServerFor("publish"));
   target = await createKubeTarget({
-    ...{ cluster: "shop", namespace: "retail", pod: self.pod, podIp: self.ip, instance: self.instance },
-    ...{ host: "127.0.0.1", port: api.port, serviceAccount: directory, timeoutMs: TIMEOUT_MS },
+    cluster: "shop",
+    namespace: "retail",
+    pod: self.pod,
+    podIp: self.ip,
+    instance: self.instance,
+    host: "127.0.0.1",
+    port: api.port,
+    serviceAccount: directory,
+    timeoutMs: TIMEOUT_MS,
   });
 });
 afterEach(async () => {
@@ -64,7 +71,11 @@ async function publish(askPeer: (instance: string) => Promise<PublishOutcome>): 
   const info = (_fields: object, text: string): void => void published.push(text);
   const now = (): number => performance.now();
   publisher = createPublisher({
-    ...{ self, target, log: { ...silentLog, info }, now, refreshEveryMs: 60_000 },
+    self,
+    target,
+    log: { ...silentLog, info },
+    now,
+    refreshEveryMs: 60_000,
     topology: topologyOf(() => state, { now }),
     intent: () =>
       ({ members: ["shop-0", "shop-1", "shop-2"].map((name) => ({ name })) }) as unknown as Intent,

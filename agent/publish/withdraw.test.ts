@@ -22,7 +22,8 @@ beforeEach(() => {
   [stored, refusal] = [new Map(), undefined];
   let version = 0;
   const target: PublishTarget = {
-    ...{ syncMs: 0, lateMs: 0 },
+    syncMs: 0,
+    lateMs: 0,
     slices: {
       read: (service) => Promise.resolve(stored.get(service)),
       write(request: PublishRequest, before) {
@@ -45,7 +46,11 @@ beforeEach(() => {
   };
   const now = (): number => performance.now();
   publisher = createPublisher({
-    ...{ self, target, log: silentLog, refreshEveryMs: 60_000, now },
+    self,
+    target,
+    log: silentLog,
+    refreshEveryMs: 60_000,
+    now,
     topology: topologyOf(() => state, { now }),
     intent: () => ({ members: [{ name: "x-0", role: "voter" }] }) as unknown as Intent,
     askPeer: () => Promise.reject(new Error("not expected")),

@@ -47,7 +47,10 @@ export function onIntent(state: State, event: Extract<Event, { type: "intent" }>
   if (state.durable.former.includes(clusterId)) return unchanged({ ...state, tuning });
   const since = same(members, state.intent?.members) ? state.intent?.since : input.now;
   const intent = {
-    ...{ clusterId, members, initialised, since },
+    clusterId,
+    members,
+    initialised,
+    since,
     ...(stopped === true && { stopped }),
     ...(rebuildDiverged === true && { rebuildDiverged }),
     ...(restored === true && { restored }),

@@ -24,7 +24,10 @@ const NEW = "22222222-2222-2222-2222-222222222222";
 const recover: Event = { type: "recover", clusterId: NEW };
 const intent = (clusterId: string, former: readonly string[]): Event => ({
   type: "intent",
-  ...{ clusterId, former, initialised: true, tuning },
+  clusterId,
+  former,
+  initialised: true,
+  tuning,
   members: ["x-0", "x-1", "x-2"].map((name) => ({ name, role: "voter" as const })),
 });
 
@@ -32,7 +35,10 @@ describe("quorum loss recovery", () => {
   test("the survivor gets a new cluster ID and term, stops receiving from its old leader and elects itself", () => {
     const [after, actions] = step(member(), recover, input);
     expect(after.durable).toMatchObject({
-      ...{ clusterId: NEW, former: [K], term: 8, vote: a },
+      clusterId: NEW,
+      former: [K],
+      term: 8,
+      vote: a,
       config: { term: 8, version: 1, voters: [a], witnesses: [], k: 0 },
     });
     expect(words(actions)).toEqual(["persist", "verb stopReceiver", "tell Recovered"]);
@@ -93,7 +99,12 @@ describe("a lost member that returns after quorum loss recovery", () => {
   test("keeps its term, gives up its data and stays closed until it is cloned", () => {
     const [after, actions] = step(member({ durable: { term: 40 } }), intent(NEW, [K]), input);
     expect(after.durable).toMatchObject({
-      ...{ clusterId: NEW, former: [K], term: 40, cloning: true, abstain: true, config: undefined },
+      clusterId: NEW,
+      former: [K],
+      term: 40,
+      cloning: true,
+      abstain: true,
+      config: undefined,
     });
     expect(words(actions)).toContain("verb fence");
     expect(words(actions)).toContain("send hello x-1");
@@ -124,7 +135,9 @@ describe("a lost member that returns after quorum loss recovery", () => {
     });
     const [, actions] = step(closed, { type: "message", message }, input);
     const verb = expect.objectContaining({
-      ...{ verb: "clone", clusterId: NEW, electedSet: `${K}:1-7,${B}:1-5` },
+      verb: "clone",
+      clusterId: NEW,
+      electedSet: `${K}:1-7,${B}:1-5`,
     });
     expect(actions).toContainEqual({ do: "verb", term: 9, verb });
   });
@@ -133,15 +146,23 @@ describe("a lost member that returns after quorum loss recovery", () => {
     const observers = [{ id: "x-1.old", dataless: false }];
     const wanted = { clusterId: K, members: [{ name: "x-1", role: "voter" as const }], initialised: true };
     const message = {
-      ...{ type: "heartbeatReply", clusterId: K, from: "x-1.old", term: 40, round: 1, receiving: 0 },
-      ...{ abstain: true, received: "", serverUuids: [], configTerm: 0, configVersion: 0 },
-      ...{
-        patienceMs: 0,
-        canVote: false,
-        acknowledging: false,
-        dataless: false,
-        health: { serving: false, lagMs: 0, address: "" },
-      },
+      type: "heartbeatReply",
+      clusterId: K,
+      from: "x-1.old",
+      term: 40,
+      round: 1,
+      receiving: 0,
+      abstain: true,
+      received: "",
+      serverUuids: [],
+      configTerm: 0,
+      configVersion: 0,
+
+      patienceMs: 0,
+      canVote: false,
+      acknowledging: false,
+      dataless: false,
+      health: { serving: false, lagMs: 0, address: "" },
     } as Message;
     const known = leader({}, { state: { observers, intent: wanted } });
     expect(step(known, { type: "message", message }, input)[0].durable.term).toBe(40);

@@ -160,8 +160,13 @@ describe("a previous primary", () => {
       do: "verb",
       term: 7,
       verb: {
-        ...{ verb: "clone", donor: c, leader: b, leaderUuid: B, clusterId: K },
-        ...{ electedSet: `${K}:1-6`, markers: markersOf(K, 7) },
+        verb: "clone",
+        donor: c,
+        leader: b,
+        leaderUuid: B,
+        clusterId: K,
+        electedSet: `${K}:1-6`,
+        markers: markersOf(K, 7),
       },
     });
   });

@@ -129,7 +129,9 @@ const toFollow = (
   { acknowledge = false, via, isConnected }: Follower,
   heard: Heartbeat,
 ): Verb => ({
-  ...{ verb: "follow", ...elected(heard), acknowledge },
+  verb: "follow",
+  ...elected(heard),
+  acknowledge,
   ...(replays === true ? { replay: true } : {}),
   ...(durable.tail && dataVoters(heard.config).length - 2 >= heard.config.k ? { unhurried: true } : {}),
   ...(via === undefined ? {} : { via }),

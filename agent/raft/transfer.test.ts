@@ -191,7 +191,8 @@ describe("waiting for the switchover target to catch up", () => {
     const fresh = { answeredAt: late.now - 50 };
     const role = leading({
       ...(asking.role as Leader),
-      ...{ leaseUntil: late.now + 400, peers: { [c]: peer(c, fresh), [b]: peer(b, fresh) } },
+      leaseUntil: late.now + 400,
+      peers: { [c]: peer(c, fresh), [b]: peer(b, fresh) },
     });
     const [, actions] = step({ ...asking, role, deadlines: { transfer: late.now } }, { type: "timer" }, late);
     expect(words(actions)).toContain(`send timeoutNow ${c}`);

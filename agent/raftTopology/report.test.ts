@@ -373,15 +373,17 @@ test("only the leader reports the number of responsive voters", () => {
   const statusOf = (state: State): MemberStatus => {
     const moment = { state, now: 1000, wall: 1_800_000_000_000, gateOpen: true, snapshot: {} };
     return memberStatus({
-      ...{ member: memberOf(state), report: reportOf(moment), ready: isReady(moment), snapshot: {} },
-      ...{
-        instance: "shop-0",
-        agentVersion: "1",
-        history: emptyHistory,
-        pid: 1,
-        rssBytes: 2,
-        certificates: "",
-      },
+      member: memberOf(state),
+      report: reportOf(moment),
+      ready: isReady(moment),
+      snapshot: {},
+
+      instance: "shop-0",
+      agentVersion: "1",
+      history: emptyHistory,
+      pid: 1,
+      rssBytes: 2,
+      certificates: "",
     });
   };
   expect(statusOf(voter({ role: leader("open", { peers }) }))).toMatchObject({

@@ -148,7 +148,11 @@ export abstract class KeptMysqld implements MemberMysqld {
     const names = this.server.reservedNames.map(({ secret, key }) => `${secret}/${key}`);
     return {
       ...this.seen(),
-      ...{ pid, membersPort, certificates, certificateEndsAt, options: this.keeper.taken },
+      pid,
+      membersPort,
+      certificates,
+      certificateEndsAt,
+      options: this.keeper.taken,
       ...(lastEnd && { lastEnd: { ...lastEnd, errors: [...lastEnd.errors] } }),
       refusesWrites: openTerm === undefined ? undefined : this.server.openedReadOnly,
       accountsDue: (this.writesTerm() !== undefined && !this.server.hasProvisioned) || undefined,

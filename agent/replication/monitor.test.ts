@@ -69,7 +69,9 @@ test.each([
 
 test("reports an unresponsive primary as stalled, once", async () => {
   const server = {
-    ...{ armedWith: 1, barrierBegun: false, options: { log: () => undefined, paths: { datadir: "/" } } },
+    armedWith: 1,
+    barrierBegun: false,
+    options: { log: () => undefined, paths: { datadir: "/" } },
     limits: { monitorMs: 1, nudgeMs: 75, probeMs: 5_000, stalledMs: 40, fullMs: 1_000 },
     session: () => ({ batch: () => Promise.reject(new Error("no answer within 1000 ms")) }),
   };
@@ -97,7 +99,9 @@ test.each([
   }));
   const used = new Set<string>();
   const server = {
-    ...{ armedWith: 1, barrierBegun: true, options: { log: () => undefined, paths: { datadir: "/" } } },
+    armedWith: 1,
+    barrierBegun: true,
+    options: { log: () => undefined, paths: { datadir: "/" } },
     limits: { monitorMs: 50, nudgeMs: 75, probeMs: 5_000, stalledMs: 10_000, fullMs: 1_000 },
     session(purpose: string) {
       used.add(purpose);
@@ -128,7 +132,8 @@ describe("when a client's lock blocks the probe", () => {
       { Variable_name: `${STATUS}wait_sessions`, Value: "0" },
     ];
     const server = {
-      ...{ armedWith: 1, barrierBegun: false },
+      armedWith: 1,
+      barrierBegun: false,
       options: { log: () => undefined, paths: { datadir: join(directory, "mysql") } },
       limits: { monitorMs: 1, nudgeMs: 75, probeMs: 5, stalledMs: 200, fullMs: 200 },
       session: (purpose: string) => ({

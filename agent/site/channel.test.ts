@@ -7,13 +7,12 @@ test("the reported lag does not grow on a replica cluster that stays three secon
   let channel: Channel | undefined;
   for (let second = 4; second < 100; second++) {
     const row = {
-      ...{
-        Channel_Name: "site",
-        Replica_IO_Running: "Yes",
-        Replica_SQL_Running: "Yes",
-        Seconds_Behind_Source: 3,
-      },
-      ...{ Retrieved_Gtid_Set: `${UUID}:1-${second}`, Executed_Gtid_Set: `${UUID}:1-${second - 3}` },
+      Channel_Name: "site",
+      Replica_IO_Running: "Yes",
+      Replica_SQL_Running: "Yes",
+      Seconds_Behind_Source: 3,
+      Retrieved_Gtid_Set: `${UUID}:1-${second}`,
+      Executed_Gtid_Set: `${UUID}:1-${second - 3}`,
     };
     channel = channelOf([row], channel, 1_000 * second);
     expect(channel).toMatchObject({ lagMs: 3_000, backlog: 3 });

@@ -5,7 +5,11 @@ import { farAnswer } from "./far";
 
 const [A, B] = ["aaaaaaaa-0000-4000-8000-000000000001", "bbbbbbbb-0000-4000-8000-000000000002"];
 const row = (epoch: number, writer: string, how = "given", gtids = "") => ({
-  ...{ epoch: String(epoch), writer, former: writer === A ? B : A, how, gtids },
+  epoch: String(epoch),
+  writer,
+  former: writer === A ? B : A,
+  how,
+  gtids,
 });
 /** Returns cluster A's view of cluster B. */
 const read = (rows: ReturnType<typeof row>[], more = {}) =>

@@ -37,11 +37,9 @@ export function farAnswer(far: FarPrimary, wanted: string, { ids, other }: Known
   const taken = lastBy("taken", rows, ids);
   const toNote = toNoteOf(far, rows, ids);
   const status: SiteStatus = {
-    ...{
-      phase: isNamed ? (far.isReadOnly ? "closed" : "writes") : toNote ? "returns" : "follows",
-      epoch,
-      writer,
-    },
+    phase: isNamed ? (far.isReadOnly ? "closed" : "writes") : toNote ? "returns" : "follows",
+    epoch,
+    writer,
     ...(taken && { taken: { epoch: taken.epoch, former: taken.former } }),
   };
   const missing = countGtid(subtractGtid(parseGtidSet(wanted), parseGtidSet(far.gtids)));

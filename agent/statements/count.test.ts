@@ -3,7 +3,11 @@ import { expect, test } from "vitest";
 import { dearest, secondsOf, since, sum, type Totals } from "./count";
 
 const of = (count: number, seconds = count, rowsExamined = 0, errors = 0): Totals => ({
-  ...{ count, seconds, rowsExamined, rowsSent: 0, errors },
+  count,
+  seconds,
+  rowsExamined,
+  rowsSent: 0,
+  errors,
 });
 
 test("computes the difference between two samples, counting from zero after a counter reset", () => {

@@ -75,7 +75,7 @@ export const SECTOR = 512;
 export function formatRecord({ format, host, durable }: StateRecord): string {
   const { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs, config, ...steady } = durable;
   const first = { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs };
-  const termFirst = config && { ...{ term: config.term, version: config.version }, ...config };
+  const termFirst = config && { term: config.term, version: config.version, ...config };
   const ordered = { format, host, durable: { ...first, config: termFirst, ...steady } };
   const text = JSON.stringify(ordered, undefined, 1);
   const end = text.indexOf('\n   "version"');

@@ -43,7 +43,8 @@ test("reports the last errors of a mysqld that was terminated with its container
   words.complains("[ERROR] out of memory");
   await words.saved();
   expect(new LastWords(file(), LATER).end).toEqual({
-    ...{ at: LATER.toISOString(), errors: ["[ERROR] out of memory"] },
+    at: LATER.toISOString(),
+    errors: ["[ERROR] out of memory"],
     how: "was terminated together with its container; the cause was not recorded",
   });
 });

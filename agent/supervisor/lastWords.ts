@@ -32,11 +32,9 @@ export class LastWords {
     this.saving = new SavedFile(file);
     const found = read(file);
     const end = found.runs && {
-      ...{
-        at: now.toISOString(),
-        how: "was terminated together with its container; the cause was not recorded",
-        errors: found.errors,
-      },
+      at: now.toISOString(),
+      how: "was terminated together with its container; the cause was not recorded",
+      errors: found.errors,
     };
     this.kept = { ...found, runs: false, ...(end && { end }) };
   }

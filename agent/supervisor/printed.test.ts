@@ -27,8 +27,13 @@ test("the JSON format applies to every process and survives a restart", async ()
   const parsed = (program: "mysqld" | "agent" | "supervisor", line: string): unknown =>
     JSON.parse(printed.line(program, line) ?? "");
   expect(parsed("mysqld", ERROR)).toEqual({
-    ...{ log: "error", time: "2026-11-21T09:41:07.512340Z", level: "error", ...names, thread: 0 },
-    ...{ code: "MY-010131", subsystem: "Server" },
+    log: "error",
+    time: "2026-11-21T09:41:07.512340Z",
+    level: "error",
+    ...names,
+    thread: 0,
+    code: "MY-010131",
+    subsystem: "Server",
     msg: "TCP/IP, --shared-memory, or --named-pipe should be configured",
   });
   expect(parsed("mysqld", 'stack_bottom = 0 "x"')).toMatchObject({
@@ -37,7 +42,10 @@ test("the JSON format applies to every process and survives a restart", async ()
     ...names,
   });
   expect(parsed("agent", '{"level":"info","msg":"x"}')).toEqual({
-    ...{ log: "agent", cluster: "shop", level: "info", msg: "x" },
+    log: "agent",
+    cluster: "shop",
+    level: "info",
+    msg: "x",
   });
   expect(printed.line("agent", '{"log":"slow","seconds":2}')).toBe('{"log":"slow","seconds":2}');
   expect(parsed("agent", "TypeError: x")).toMatchObject({ log: "agent", msg: "TypeError: x" });

@@ -79,9 +79,14 @@ export class Printed {
     const [, time, thread, level = "", code, subsystem, msg] = ERROR_LOG.exec(line) ?? [];
     if (time === undefined) return this.of("error", line);
     return {
-      ...{ log: "error", time, level: LEVELS[level] ?? level.toLowerCase() },
+      log: "error",
+      time,
+      level: LEVELS[level] ?? level.toLowerCase(),
       ...this.names,
-      ...{ thread: Number(thread), code, subsystem, msg },
+      thread: Number(thread),
+      code,
+      subsystem,
+      msg,
     };
   }
 

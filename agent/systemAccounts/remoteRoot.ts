@@ -35,8 +35,10 @@ export const readRemoteRoots = (root: Account | undefined): string =>
 
 export const foundRoots = (rows: readonly Row[]): FoundRoot[] =>
   rows.map(({ user, host, ours, locked }) => ({
-    ...{ user: String(user), host: String(host) },
-    ...{ isOurs: Number(ours) === 1, isLocked: locked === "Y" },
+    user: String(user),
+    host: String(host),
+    isOurs: Number(ours) === 1,
+    isLocked: locked === "Y",
   }));
 
 export interface RemoteRoots {

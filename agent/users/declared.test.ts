@@ -14,8 +14,18 @@ import { stillTrue } from "./report";
 
 const LIMITS = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
 const user = (name: string, more: Partial<WantedUser> = {}): WantedUser => ({
-  ...{ owner: `retail/${name}`, name, present: true, adopt: false, hosts: ["%"], hashes: ["h"] },
-  ...{ require: "none", grants: [], roles: [], limits: LIMITS, locked: false, ...more },
+  owner: `retail/${name}`,
+  name,
+  present: true,
+  adopt: false,
+  hosts: ["%"],
+  hashes: ["h"],
+  require: "none",
+  grants: [],
+  roles: [],
+  limits: LIMITS,
+  locked: false,
+  ...more,
 });
 
 test.each([
@@ -83,7 +93,11 @@ describe("drift detection", () => {
     const turn = setInterval(() => (turns += 1), 0);
     const users = Array.from({ length: 1_200 }, (_, at) => user(`u${at}`));
     const { users: found } = await look(server, session, {
-      ...{ clusterId: "c", revision: "1", users, databases: [], policy: { history: 1 } },
+      clusterId: "c",
+      revision: "1",
+      users,
+      databases: [],
+      policy: { history: 1 },
     });
     clearInterval(turn);
     expect(found.map(({ owner }) => owner)).toEqual(users.map(({ owner }) => owner));
@@ -94,12 +108,16 @@ describe("drift detection", () => {
 
 test("a new declaration invalidates only the reported states of changed resources", () => {
   const document = (...users: readonly WantedUser[]): WantedAccounts => ({
-    ...{ clusterId: "c", revision: "1", users, databases: [] },
+    clusterId: "c",
+    revision: "1",
+    users,
+    databases: [],
   });
   const former = document(user("same"), user("edited"), user("refused"), user("gone"));
   const next = document(user("new"), user("same"), user("edited", { locked: true }), user("refused"));
   const states = former.users.map(({ owner }) => ({
-    ...{ owner, state: owner.endsWith("refused") ? ("refused" as const) : ("applied" as const) },
+    owner,
+    state: owner.endsWith("refused") ? ("refused" as const) : ("applied" as const),
   }));
   const report = { isComplete: true, users: states, databases: [] };
   const known = (before?: WantedAccounts, after = next) =>

@@ -140,8 +140,10 @@ export class DeclaredAccounts {
       return [{ ...found, ...(corrected && { corrected }) }];
     };
     this.report = {
-      ...{ revision, isComplete: isLast || this.report.isComplete },
-      ...{ users: users.flatMap(state), databases: databases.flatMap(state) },
+      revision,
+      isComplete: isLast || this.report.isComplete,
+      users: users.flatMap(state),
+      databases: databases.flatMap(state),
     };
   }
 
@@ -152,7 +154,8 @@ export class DeclaredAccounts {
     const what = [...new Set(changes.map((change) => change.what))].join("; ").slice(0, 500);
     this.corrected.set(key, { at: new Date().toISOString(), what });
     this.server.options.log("reverting a manual change to a declared account or database", {
-      ...{ object: key, what },
+      object: key,
+      what,
     });
   }
 

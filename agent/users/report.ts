@@ -22,7 +22,8 @@ export function stateOf(
     .slice(0, 1_000);
   const state = isAbsent && isDone ? "absent" : reason === "" ? "applied" : "refused";
   return {
-    ...{ owner, state },
+    owner,
+    state,
     ...(reason !== "" && { why: reason }),
     ...(hasPasswords === true && { hasPasswords }),
     ...(hosts && { hosts }),

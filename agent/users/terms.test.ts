@@ -8,8 +8,13 @@ import { policyChanges, termsClause, userTerms } from "./terms";
 
 const POLICY = { lifetimeDays: 180, history: 5, failedLogins: 3 };
 const row = (user: string, more: object = {}): Row => ({
-  ...{ User: user, Host: "%", password_lifetime: null, Password_reuse_history: null },
-  ...{ Password_reuse_time: null, User_attributes: null, ...more },
+  User: user,
+  Host: "%",
+  password_lifetime: null,
+  Password_reuse_history: null,
+  Password_reuse_time: null,
+  User_attributes: null,
+  ...more,
 });
 const changed = (rows: readonly Row[], policy?: object): string[] =>
   policyChanges(rows, policy, (name) => name === "app").map(({ sql }) => sql);
@@ -18,7 +23,8 @@ const ASKED =
   "PASSWORD EXPIRE INTERVAL 180 DAY PASSWORD HISTORY 5 PASSWORD REUSE INTERVAL DEFAULT FAILED_LOGIN_ATTEMPTS 3 PASSWORD_LOCK_TIME 1";
 const MARKED = { metadata: { porpoise_policy: true } };
 const AS_ASKED = {
-  ...{ password_lifetime: 180, Password_reuse_history: 5 },
+  password_lifetime: 180,
+  Password_reuse_history: 5,
   User_attributes: {
     ...MARKED,
     Password_locking: { failed_login_attempts: 3, password_lock_time_days: 1 },

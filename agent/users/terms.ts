@@ -27,7 +27,9 @@ const lockOf = ({
 
 /** MySQL receives only hashes for a declared user, so it cannot enforce a password history. */
 export const userTerms = ({ expires }: Pick<WantedUser, "expires">, policy: PasswordPolicy = {}): Terms => ({
-  ...{ lifetimeDays: expires === true ? (policy.lifetimeDays ?? 0) : 0, history: 0, reuseDays: 0 },
+  lifetimeDays: expires === true ? (policy.lifetimeDays ?? 0) : 0,
+  history: 0,
+  reuseDays: 0,
   ...lockOf(policy),
 });
 

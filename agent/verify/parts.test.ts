@@ -11,7 +11,13 @@ const column = (
   position: number | null = null,
   prefix: number | null = null,
 ) => ({
-  ...{ name, type, whole: type, extra: "", position, prefix, bytes: "16384" },
+  name,
+  type,
+  whole: type,
+  extra: "",
+  position,
+  prefix,
+  bytes: "16384",
 });
 const shape = (...columns: ReturnType<typeof column>[]): TableShape => shapeOf("app", "t", columns)!;
 const BY_ID = shape(column("id", "bigint", 1), column("f", "float"));

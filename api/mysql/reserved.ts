@@ -85,8 +85,10 @@ const EXPLAINED: readonly Reserved[] = [
     forNow: true,
   },
   {
-    ...{ name: /^replica_net_timeout$/, why: "replicas use it to detect an unresponsive primary" },
-    ...{ forNow: true, wasTaken: true }, // It was accepted as slave_net_timeout.
+    name: /^replica_net_timeout$/,
+    why: "replicas use it to detect an unresponsive primary",
+    forNow: true,
+    wasTaken: true, // It was accepted as slave_net_timeout.
   },
   // The applier runs these statements regardless of privileges and super_read_only.
   { name: /^init_replica$/, why: "each replica would run it with all privileges", wasTaken: true },

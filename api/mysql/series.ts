@@ -49,14 +49,23 @@ const SINCE_8_4 = { anyDefiner: DEFINER_PRIVILEGES.now, resetLogs: "RESET BINARY
 
 export const SERIES: readonly Series[] = [
   {
-    ...{ name: "8.0", supported: true, ends: "2026-04-30", ...BEFORE_9 },
-    ...{ anyDefiner: [DEFINER_PRIVILEGES.before], takesLostDefiners: true, resetLogs: "RESET MASTER" },
+    name: "8.0",
+    supported: true,
+    ends: "2026-04-30",
+    ...BEFORE_9,
+    anyDefiner: [DEFINER_PRIVILEGES.before],
+    takesLostDefiners: true,
+    resetLogs: "RESET MASTER",
     formerLogins: { mysql_native_password: {} },
     // 8.4 and later always do this. Otherwise replicas parallelise only transactions that committed together.
     online: { binlog_transaction_dependency_tracking: "WRITESET" },
   },
   {
-    ...{ name: "8.4", supported: true, ends: "2032-04-30", ...BEFORE_9, ...SINCE_8_4 },
+    name: "8.4",
+    supported: true,
+    ends: "2032-04-30",
+    ...BEFORE_9,
+    ...SINCE_8_4,
     formerLogins: { mysql_native_password: { by: "mysql_native_password" } },
   },
   { name: "9.7", supported: true, shipped: "9.7.4", ends: "2034-04-21", ...SINCE_8_4 },

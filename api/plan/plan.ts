@@ -326,7 +326,8 @@ function exchangeSteps(input: PlanInput): Step[] {
     byVolume.set(key, { next, members: [...(byVolume.get(key)?.members ?? []), one.is] });
   }
   return [...byVolume.values()].map(({ next, members }) => ({
-    ...{ do: "exchange" as const, ...next },
+    do: "exchange" as const,
+    ...next,
     ...rolling(input, members, "exchange"),
   }));
 }

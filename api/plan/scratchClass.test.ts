@@ -3,8 +3,11 @@ import { expect, test } from "vitest";
 import { scratchClass, type Asked, type ScratchClass, type StorageClass } from "./scratchClass";
 
 const of = (name: string, more: Partial<StorageClass> = {}): StorageClass => ({
-  ...{ metadata: { name }, provisioner: "ebs.csi.aws.com", parameters: { type: "gp3" } },
-  ...{ reclaimPolicy: "Delete", ...more },
+  metadata: { name },
+  provisioner: "ebs.csi.aws.com",
+  parameters: { type: "gp3" },
+  reclaimPolicy: "Delete",
+  ...more,
 });
 const RETAINS = { reclaimPolicy: "Retain" };
 const isDefault = { "storageclass.kubernetes.io/is-default-class": "true" };

@@ -129,7 +129,8 @@ function volumeOf(
   const isMoved = kind !== "witness" && storageClass !== undefined;
   const extraBytes = Object.fromEntries(extra.map((one) => [one.name, parseQuantity(one.size)]));
   return {
-    ...{ volumeBytes: parseQuantity(size), askedBytes: parseQuantity(size) },
+    volumeBytes: parseQuantity(size),
+    askedBytes: parseQuantity(size),
     ...(isMoved && { storageClass }),
     ...(extra.length > 0 && { extraBytes }),
   };

@@ -90,9 +90,11 @@ export const unpackCommand = (
 /** The ConfigMap holds one chunk. It is immutable, because each release uses new names. */
 export function packageConfigMap(piece: PackagePiece, { data, namespace }: PackageContent) {
   return {
-    ...{ apiVersion: "v1", kind: "ConfigMap" },
+    apiVersion: "v1",
+    kind: "ConfigMap",
     metadata: {
-      ...{ name: piece.configMap, namespace },
+      name: piece.configMap,
+      namespace,
       labels: { [LABEL.managedBy]: MANAGER, [LABEL.package]: piece.file.replace(/-\d+$/, "") },
     },
     immutable: true,

@@ -193,7 +193,10 @@ describe("transaction spool", () => {
   });
 
   const transaction = (gtid: string, format = description): Transaction => ({
-    ...{ gtid: `${SERVER}:${gtid}`, end: 0, committed: 0, description: format },
+    gtid: `${SERVER}:${gtid}`,
+    end: 0,
+    committed: 0,
+    description: format,
   });
   const cases: readonly [string, readonly Transaction[], string, number][] = [
     ["nothing from an empty spool", [], "1-9", 0],

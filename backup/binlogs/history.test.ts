@@ -28,27 +28,38 @@ describe("archive start point", () => {
   }[] = [
     {
       name: "starts after the oldest backup that the primary's binary logs continue",
-      ...{ bases: [`${A}:1-3`, `${A}:1-5`, `${A}:1-7`], executed: `${A}:1-9`, purged: `${A}:1-4` },
+      bases: [`${A}:1-3`, `${A}:1-5`, `${A}:1-7`],
+      executed: `${A}:1-9`,
+      purged: `${A}:1-4`,
       expected: { before: `${A}:1-5` },
     },
     {
       name: "starts at the current position when the binary logs continue no backup",
-      ...{ bases: [`${A}:1-3`, `${B}:1`], executed: `${A}:1-9`, purged: `${A}:1-4` },
+      bases: [`${A}:1-3`, `${B}:1`],
+      executed: `${A}:1-9`,
+      purged: `${A}:1-4`,
       expected: { before: `${A}:1-9` },
     },
     {
       name: "resumes after the last archived transaction when the primary has changed",
-      ...{ known: `${A}:1-5`, bases: [`${A}:1-3`], executed: `${A}:1-6,${B}:1-2`, purged: `${A}:1-4` },
+      known: `${A}:1-5`,
+      bases: [`${A}:1-3`],
+      executed: `${A}:1-6,${B}:1-2`,
+      purged: `${A}:1-4`,
       expected: { before: `${A}:1-5` },
     },
     {
       name: "records purged transactions as a gap",
-      ...{ known: `${A}:1-5`, executed: `${A}:1-9,${B}:1-2`, purged: `${A}:1-7` },
+      known: `${A}:1-5`,
+      executed: `${A}:1-9,${B}:1-2`,
+      purged: `${A}:1-7`,
       expected: { before: `${A}:1-5`, lost: `${A}:6-7` },
     },
     {
       name: "reports archived transactions that the primary lacks",
-      ...{ known: `${A}:1-5`, executed: `${A}:1-3,${B}:1-2`, purged: `${A}:1` },
+      known: `${A}:1-5`,
+      executed: `${A}:1-3,${B}:1-2`,
+      purged: `${A}:1`,
       expected: { before: `${A}:1-5`, undone: `${A}:4-5` },
     },
   ];

@@ -37,7 +37,10 @@ const namesOf = async (where: Store): Promise<string[]> => {
   return names.sort();
 };
 const reached = (second: number, last = 1): ArchiveReached => ({
-  ...{ format: 1, at: `2026-11-22T02:30:0${second}.123456Z`, gtids: `${SERVER}:1-${last}`, number: 0 },
+  format: 1,
+  at: `2026-11-22T02:30:0${second}.123456Z`,
+  gtids: `${SERVER}:1-${last}`,
+  number: 0,
 });
 /** Stores a segment with a single transaction. */
 async function store1(pieces: Pieces, number: number): Promise<ArchivedPiece | undefined> {

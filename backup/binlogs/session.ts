@@ -176,8 +176,10 @@ export class Session {
       before: formatGtidSet(this.before),
       gtids: formatGtidSet(gtidsOf(transactions)),
       ...this.holes({ until: firstCommit, number }),
-      ...{ firstCommit, lastCommit: last ? timeOf(last.committed) : at },
-      ...{ serverUuid: uuid, version },
+      firstCommit,
+      lastCommit: last ? timeOf(last.committed) : at,
+      serverUuid: uuid,
+      version,
     };
     const piece = await pieces.add(number, { data: data(), facts });
     if (piece === undefined)

@@ -84,8 +84,11 @@ export async function readServer(where: Where): Promise<Committed & { readonly i
     const { closed } = await ask("SELECT @@GLOBAL.super_read_only closed");
     return {
       isClosed: Number(closed) !== 0,
-      ...{ uuid: String(uuid), version: patchOf(String(version)) ?? String(version), at: String(at) },
-      ...{ gtids: parseGtidSet(String(gtids)), purged: parseGtidSet(String(purged)) },
+      uuid: String(uuid),
+      version: patchOf(String(version)) ?? String(version),
+      at: String(at),
+      gtids: parseGtidSet(String(gtids)),
+      purged: parseGtidSet(String(purged)),
     };
   } finally {
     socket.destroy();

@@ -11,9 +11,19 @@ const UUID = "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa";
 const sha256 = createHash("sha256").digest("hex");
 const PATH = backupPath(UUID, new Date("2026-12-21T02:30:00.123Z"), "0f1e2d3c-aaaa");
 const MANIFEST_1: Manifest = {
-  ...{ format: 1, clusterId: UUID, cluster: "shop", namespace: "retail", backup: "nightly" },
-  ...{ gtids: `${UUID}:1-9`, version: "9.7.4", source: "shop-1", options: {} },
-  ...{ begunAt: "2026-12-21T02:30:00Z", endedAt: "2026-12-21T02:35:00Z", dataBytes: 300, storedBytes: 30 },
+  format: 1,
+  clusterId: UUID,
+  cluster: "shop",
+  namespace: "retail",
+  backup: "nightly",
+  gtids: `${UUID}:1-9`,
+  version: "9.7.4",
+  source: "shop-1",
+  options: {},
+  begunAt: "2026-12-21T02:30:00Z",
+  endedAt: "2026-12-21T02:35:00Z",
+  dataBytes: 300,
+  storedBytes: 30,
   parts: [
     { name: partName(0), bytes: 20, sha256, iv: "0".repeat(32) },
     { name: partName(1), bytes: 10, sha256, iv: "1".repeat(32) },

@@ -127,10 +127,21 @@ async function copyAndStore(work: Work): Promise<Manifest> {
   const parts = await storeStream(archive(data, entries), { config, around, key });
   const { clusterId, cluster, namespace, backup, source } = config;
   const manifest: Manifest = {
-    ...{ format: 1, clusterId, cluster, namespace, backup, gtids },
-    ...{ version, source: source.instance, begunAt, endedAt: new Date().toISOString() },
-    ...{ dataBytes, storedBytes: parts.reduce((sum, { bytes }) => sum + bytes, 0), parts },
-    ...{ options, ...(whose && { closedBy: whose }) },
+    format: 1,
+    clusterId,
+    cluster,
+    namespace,
+    backup,
+    gtids,
+    version,
+    source: source.instance,
+    begunAt,
+    endedAt: new Date().toISOString(),
+    dataBytes,
+    storedBytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
+    parts,
+    options,
+    ...(whose && { closedBy: whose }),
     ...(lastTransaction && { lastTransaction }),
   };
   return conclude(manifest, { config, around, key });
@@ -178,7 +189,8 @@ export async function storeStream(
       compressed(source, config.compression === "none" ? { level: AS_IT_IS } : {}),
     async (source: AsyncIterable<Buffer>) => {
       parts = await storeParts(paced(source), {
-        ...{ key, nameOf },
+        key,
+        nameOf,
         put: (name, body) => store.put(keyOf(config.path, name), body),
       });
     },

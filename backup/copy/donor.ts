@@ -56,8 +56,12 @@ export async function connectDonor(
   const ca = await readFile(join(tls, "ca.crt"));
   try {
     const connection = await createConnection({
-      ...{ host, port, user: account.username, password: account.password },
-      ...{ ssl: { ca, verifyIdentity: source.isNamed === true }, connectTimeout: CONNECT_MS },
+      host,
+      port,
+      user: account.username,
+      password: account.password,
+      ssl: { ca, verifyIdentity: source.isNamed === true },
+      connectTimeout: CONNECT_MS,
     });
     const watched = watch(connection);
     try {

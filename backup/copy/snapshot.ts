@@ -89,9 +89,22 @@ async function prove({ config, around, account, key }: Work<SnapshotConfig>): Pr
   const lastTransaction = await readBackupStamp(config, parseGtidSet(gtids), begunAt);
   const { clusterId, cluster, namespace, backup, snapshot, takenOf } = config;
   const manifest: Manifest = {
-    ...{ format: 3, snapshot, clusterId, cluster, namespace, backup, gtids },
-    ...{ version, source: takenOf, begunAt, endedAt: new Date().toISOString() },
-    ...{ dataBytes, storedBytes: 0, parts: [], options, ...(whose && { closedBy: whose }) },
+    format: 3,
+    snapshot,
+    clusterId,
+    cluster,
+    namespace,
+    backup,
+    gtids,
+    version,
+    source: takenOf,
+    begunAt,
+    endedAt: new Date().toISOString(),
+    dataBytes,
+    storedBytes: 0,
+    parts: [],
+    options,
+    ...(whose && { closedBy: whose }),
     ...(lastTransaction && { lastTransaction }),
   };
   return conclude(manifest, { config, around, key });

@@ -26,7 +26,9 @@ export interface Moves {
 export function movesOf(rows: readonly Row[], { id, take }: Exchange, databases: readonly string[]): Moves {
   const at = (db: string, name: string): string => `${named(db)}.${named(name)}`;
   const tables = rows.map(({ db, name, type }) => ({
-    ...{ db: String(db), name: String(name), isView: type !== "BASE TABLE" },
+    db: String(db),
+    name: String(name),
+    isView: type !== "BASE TABLE",
   }));
   const of = (db: string): typeof tables => tables.filter((one) => one.db === db);
   const pairs = databases.map((db) => {

@@ -27,8 +27,13 @@ export async function readLogin(
 ): Promise<Address> {
   const read = async (key: string): Promise<string> => (await readFile(join(folder, key), "utf8")).trim();
   return {
-    ...{ host: await read("host"), port: Number(await read("port")), ca: join(folder, "ca.crt") },
-    ...{ user: await read("username"), password: await read("password"), signal, clients },
+    host: await read("host"),
+    port: Number(await read("port")),
+    ca: join(folder, "ca.crt"),
+    user: await read("username"),
+    password: await read("password"),
+    signal,
+    clients,
   };
 }
 

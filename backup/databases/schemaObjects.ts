@@ -18,7 +18,9 @@ export async function schemaObjectsOf(
     programs: await readPrograms(ask, rows),
     grants: (await ask(routineGrantsIn(databases))).map(grantOf),
     databases: options.map(({ name, charset, collation }) => ({
-      ...{ name: String(name), charset: String(charset), collation: String(collation) },
+      name: String(name),
+      charset: String(charset),
+      collation: String(collation),
     })),
   };
 }

@@ -52,7 +52,9 @@ export function startClient(server: Reached, name: "mysql" | "mysqldump", more: 
   // A process's environment is visible only to its user, whereas anyone can read its command line.
   const env = { ...others, ...(password !== undefined && { MYSQL_PWD: password }) };
   const child = spawn(file, [...leading, "--no-defaults", ...login, ...more], {
-    ...{ env, signal, killSignal: "SIGKILL" },
+    env,
+    signal,
+    killSignal: "SIGKILL",
     stdio: ["pipe", "pipe", "pipe"],
   });
   let complaints = "";

@@ -17,15 +17,26 @@ const SHOP = dumpPartName({ holds: "database", database: "shop" }, 0);
 const MORE = dumpPartName({ holds: "database", database: "shop" }, 1);
 const ACCOUNTS = dumpPartName({ holds: "accounts" }, 0);
 const MANIFEST: DumpManifest = {
-  ...{ format: 2, clusterId: "5e0c", cluster: "shop", namespace: "retail", backup: "nightly" },
-  ...{ gtids: "", version: "9.7.4", source: "shop-1", options: {}, dataBytes: 300, storedBytes: 30 },
-  ...{ begunAt: "2026-12-21T02:30:00Z", endedAt: "2026-12-21T02:35:00Z" },
+  format: 2,
+  clusterId: "5e0c",
+  cluster: "shop",
+  namespace: "retail",
+  backup: "nightly",
+  gtids: "",
+  version: "9.7.4",
+  source: "shop-1",
+  options: {},
+  dataBytes: 300,
+  storedBytes: 30,
+  begunAt: "2026-12-21T02:30:00Z",
+  endedAt: "2026-12-21T02:35:00Z",
   parts: [ACCOUNTS, SHOP, MORE].map((name) => ({ name, bytes: 10, sha256 })),
   files: [
     { holds: "accounts", parts: [ACCOUNTS] },
     { holds: "database", database: "shop", parts: [SHOP, MORE] },
   ],
-  ...{ administrators: ["root"], lostDefiners: [] },
+  administrators: ["root"],
+  lostDefiners: [],
 };
 
 describe("logical backup manifest", () => {
@@ -141,8 +152,14 @@ describe("account dump", () => {
 
 test("enables a replica's events if they are enabled on the primary, except one-time events that may have run", () => {
   const event = (name: string, more = {}) => ({
-    ...{ db: "shop", name, definer: "ann@x@%", altered: 5, gone: 0 },
-    ...{ charset: "utf8mb4", collation: "utf8mb4_bin", ...more },
+    db: "shop",
+    name,
+    definer: "ann@x@%",
+    altered: 5,
+    gone: 0,
+    charset: "utf8mb4",
+    collation: "utf8mb4_bin",
+    ...more,
   });
   const notes = ["on", "once", "altered"].map((name) => ({ db: "shop", name, altered: 5 }));
   const events = [event("on"), event("off"), event("once", { gone: 1 }), event("altered", { altered: 6 })];

@@ -49,11 +49,22 @@ async function copyAndDump(work: Work<DumpConfig>): Promise<DumpManifest> {
   const parts = files.flatMap((file) => file.parts);
   const { clusterId, cluster, namespace, backup, source } = config;
   const manifest: DumpManifest = {
-    ...{ format: 2, clusterId, cluster, namespace, backup, gtids },
-    ...{ version, source: source.instance, begunAt, endedAt: new Date().toISOString() },
+    format: 2,
+    clusterId,
+    cluster,
+    namespace,
+    backup,
+    gtids,
+    version,
+    source: source.instance,
+    begunAt,
+    endedAt: new Date().toISOString(),
     dataBytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
     storedBytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
-    ...{ options, parts, administrators, lostDefiners },
+    options,
+    parts,
+    administrators,
+    lostDefiners,
     files: files.map(({ what, parts: own }) => ({ ...what, parts: own.map(({ name }) => name) })),
   };
   return conclude(manifest, work);

@@ -125,7 +125,8 @@ async function filesOf(
     const names = (await readdir(folder)).filter((name) => !name.startsWith("..")).sort();
     if (names.length === 0) throw new Error(`${title} is empty`);
     return names.map((name) => ({
-      ...{ title: `${title}, ${name}`, isSecret },
+      title: `${title}, ${name}`,
+      isSecret,
       open: () => createReadStream(join(folder, name)) as AsyncIterable<Buffer>,
     }));
   }

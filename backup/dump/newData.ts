@@ -94,7 +94,8 @@ const OF_DIRECTORY = /^(innodb_\w+|lower_case_table_names)$/;
 
 const LOADING: Options = {
   ...PASSING,
-  ...{ disabled_storage_engines: DISABLED_ENGINES, max_allowed_packet: "1G" },
+  disabled_storage_engines: DISABLED_ENGINES,
+  max_allowed_packet: "1G",
   innodb_flush_log_at_trx_commit: "0",
   activate_all_roles_on_login: "ON",
 };

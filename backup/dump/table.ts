@@ -25,7 +25,9 @@ const columnsOf = (db: string, name: string): string =>
 export async function readTable(ask: Ask, db: string, name: string): Promise<Table> {
   await ask(SESSION);
   const columns = (await ask(columnsOf(db, name))).map(({ name: column, type, full, charset }): Column => ({
-    ...{ name: String(column), type: String(type), fullType: String(full) },
+    name: String(column),
+    type: String(type),
+    fullType: String(full),
     charset: charset === null ? undefined : String(charset),
   }));
   const database = escapeId(db, true);

@@ -30,8 +30,11 @@ export function event({ type, serverId, position, flags = 0, seconds = 0 }: Head
 }
 
 export const headOf = (of: Buffer): Head => ({
-  ...{ seconds: of.readUInt32LE(0), type: of.readUInt8(4), serverId: of.readUInt32LE(5) },
-  ...{ position: of.readUInt32LE(13), flags: of.readUInt16LE(17) },
+  seconds: of.readUInt32LE(0),
+  type: of.readUInt8(4),
+  serverId: of.readUInt32LE(5),
+  position: of.readUInt32LE(13),
+  flags: of.readUInt16LE(17),
 });
 
 /** Returns the event with everything from byte `from` replaced by `end`. */

@@ -42,7 +42,11 @@ export class SiteFeed {
     void primary?.watch(ended.signal);
     try {
       return await ArchiveFeed.run({
-        ...{ archive, known, agents, out, signal },
+        archive,
+        known,
+        agents,
+        out,
+        signal,
         isOver: (has) => primary?.serves(has) === true,
         reached: (until) => (this.state = { archive: { until } }),
       });

@@ -54,7 +54,8 @@ test.each([
 
 const UNFIT = { version: "8.0.33", log_bin: "OFF", binlog_format: "MIXED" };
 const facts = (variables: object) => ({
-  ...{ variables: { ...UNFIT, ...variables }, tables: [] },
+  variables: { ...UNFIT, ...variables },
+  tables: [],
   grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`"],
 });
 

@@ -62,8 +62,10 @@ export async function check(
   const keyOf = ({ db, name }: Readonly<Record<string, unknown>>): string => JSON.stringify([db, name]);
   const keyed = new Set((await server.rows(KEYED)).map(keyOf));
   const tables = (await server.rows(TABLES)).map((row) => ({
-    ...{ db: String(row["db"]), name: String(row["name"]) },
-    ...{ engine: String(row["engine"]), hasKey: keyed.has(keyOf(row)) },
+    db: String(row["db"]),
+    name: String(row["name"]),
+    engine: String(row["engine"]),
+    hasKey: keyed.has(keyOf(row)),
   }));
   const grants = (await server.rows("SHOW GRANTS")).map((row) => String(Object.values(row)[0]));
   const strange: string[] = [];

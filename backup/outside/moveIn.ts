@@ -148,8 +148,10 @@ const naming = (what: Named, work: Promise<void>): Promise<void> =>
   );
 
 const reached = ({ own, config, around }: Copying): Reached => ({
-  ...{ socket: own.socket, user: LOADER },
-  ...{ signal: around.signal, clients: config.clients },
+  socket: own.socket,
+  user: LOADER,
+  signal: around.signal,
+  clients: config.clients,
 });
 
 /** Accepts any value that the source accepted. The checksum comparison detects silent changes. */

@@ -8,8 +8,13 @@ import { firstChange, viewsInOrder, type Program, type Structure } from "./struc
 
 describe("migration preflight check", () => {
   const FIT = {
-    ...{ version: "8.0.33", log_bin: "ON", gtid_mode: "ON", lower_case_table_names: "0" },
-    ...{ binlog_format: "ROW", binlog_row_image: "FULL", binlog_checksum: "CRC32" },
+    version: "8.0.33",
+    log_bin: "ON",
+    gtid_mode: "ON",
+    lower_case_table_names: "0",
+    binlog_format: "ROW",
+    binlog_row_image: "FULL",
+    binlog_checksum: "CRC32",
   };
   const obstacles = ({ variables, ...more }: Partial<Facts>): string =>
     judge(
@@ -124,7 +129,8 @@ test("sorts a view after the views that it reads", () => {
 
 test("detects a definition change during the copy but ignores AUTO_INCREMENT", () => {
   const of = (text: string, programs: Program[] = []): Structure => ({
-    ...{ databases: [], programs },
+    databases: [],
+    programs,
     tables: [{ db: "d", name: "t", columns: [], definition: Buffer.from(text) }],
   });
   expect(firstChange(of("(a INT)"), of("(a INT) AUTO_INCREMENT=7"))).toBeUndefined();

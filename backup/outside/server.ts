@@ -44,7 +44,8 @@ export class OutsideServer {
       (await readFile(join(account, name), "utf8")).replace(/\r?\n$/, "");
     const [user, password] = await Promise.all([read("username"), read("password")]);
     const ssl = {
-      ...{ rejectUnauthorized: verify !== "none", verifyIdentity: verify === "identity" },
+      rejectUnauthorized: verify !== "none",
+      verifyIdentity: verify === "identity",
       ...(ca !== undefined && { ca: await readFile(ca) }),
     };
     try {
@@ -92,7 +93,8 @@ export class OutsideServer {
   /** Returns values as the text that the server sent, omitting NULLs. */
   async texts(sql: string): Promise<readonly Readonly<Record<string, string>>[]> {
     const [rows] = await this.connection.query<RowDataPacket[]>({
-      ...{ sql, timeout: this.answerMs },
+      sql,
+      timeout: this.answerMs,
       typeCast: (field) => field.string("utf8"),
     });
     const known = (row: Row) =>

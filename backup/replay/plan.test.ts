@@ -51,11 +51,18 @@ function historyOf({ all, pieces, reachedAt, deleted = [] }: World): History & {
     });
     return {
       ...(gaps.length > 0 && { gaps }),
-      ...{ format: 1, number: at + 1, data: `${at + 1}.binlog.zst`, bytes: 1, sha256: "" },
+      format: 1,
+      number: at + 1,
+      data: `${at + 1}.binlog.zst`,
+      bytes: 1,
+      sha256: "",
       before: setOf(all.slice(0, until)),
       gtids: setOf(held),
       ...(from > until && { lost: setOf(all.slice(until, from)) }),
-      ...{ firstCommit: times[0] ?? "", lastCommit: times[1] ?? "", serverUuid: A, version: "9.7.4" },
+      firstCommit: times[0] ?? "",
+      lastCommit: times[1] ?? "",
+      serverUuid: A,
+      version: "9.7.4",
     };
   };
   const there = pieces.flatMap((_, at) => (deleted.includes(at + 1) ? [] : [at]));
@@ -318,7 +325,8 @@ describe("generated histories", () => {
     const archived = pieces.at(-1)?.[1] ?? 0;
     const backups = Array.from({ length: 1 + below(next, 4) }, () => below(next, archived) + 1);
     return {
-      ...{ all: all.slice(0, archived), pieces },
+      all: all.slice(0, archived),
+      pieces,
       backups: [...new Set(backups)].sort((a, b) => a - b),
       reachedAt: now + below(next, 100 * SECOND),
       ...(next() < 0.1 && { deleted: [1 + below(next, pieces.length)] }),

@@ -75,7 +75,12 @@ export async function openArchive(store: Store, cluster: string, key: Buffer | u
     return new Error(text, { cause: error });
   };
   return {
-    ...{ numbers, assertOpens, assertEnd, open, explain, ...(reached && { reached }) },
+    numbers,
+    assertOpens,
+    assertEnd,
+    open,
+    explain,
+    ...(reached && { reached }),
     piece(place) {
       const number = numbers[place] ?? 0;
       const piece = known.get(number) ?? read(number);
@@ -102,7 +107,9 @@ export async function openArchive(store: Store, cluster: string, key: Buffer | u
 }
 
 const partOf = ({ data: name, bytes, sha256, iv }: ArchivedPiece) => ({
-  ...{ name, bytes, sha256 },
+  name,
+  bytes,
+  sha256,
   ...(iv !== undefined && { iv }),
 });
 

@@ -30,9 +30,20 @@ const put = (key: string, value: object): Promise<void> =>
 async function backUp(path: string, endedAt: Date, key?: Buffer): Promise<void> {
   const part = { name: partName(0), bytes: 2, sha256: "0".repeat(64) };
   const manifest: Manifest = {
-    ...{ format: 1, clusterId: ID, cluster: "shop", namespace: "retail", backup: "nightly", gtids: GTIDS },
-    ...{ version: "9.7.4", source: "shop-1", begunAt: endedAt.toISOString(), endedAt: endedAt.toISOString() },
-    ...{ dataBytes: 1, storedBytes: 2, parts: [part], options: {} },
+    format: 1,
+    clusterId: ID,
+    cluster: "shop",
+    namespace: "retail",
+    backup: "nightly",
+    gtids: GTIDS,
+    version: "9.7.4",
+    source: "shop-1",
+    begunAt: endedAt.toISOString(),
+    endedAt: endedAt.toISOString(),
+    dataBytes: 1,
+    storedBytes: 2,
+    parts: [part],
+    options: {},
   };
   await put(`${path}/${part.name}`, {});
   const iv = "0".repeat(32);

@@ -53,8 +53,11 @@ export class Directory implements Backend {
 
   problemOf(error: unknown): Problem {
     return problemOf(error, {
-      ...{ ENOENT: "no object", ESTALE: "no answer", EIO: "no answer" },
-      ...{ EACCES: "owner", EPERM: "owner" },
+      ENOENT: "no object",
+      ESTALE: "no answer",
+      EIO: "no answer",
+      EACCES: "owner",
+      EPERM: "owner",
     });
   }
 

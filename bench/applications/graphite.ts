@@ -13,7 +13,8 @@ const PACKAGES = ["graphite-web", "python3-mysqldb", "gunicorn", "libxcb1-dev"];
 const PORT = 8802;
 const SETTINGS = "etc/graphite/local_settings.py";
 const ENV = {
-  ...{ DJANGO_SETTINGS_MODULE: "graphite.settings", GRAPHITE_SETTINGS_MODULE: "made" },
+  DJANGO_SETTINGS_MODULE: "graphite.settings",
+  GRAPHITE_SETTINGS_MODULE: "made",
   PYTHONPATH: "/etc/graphite",
 };
 

@@ -91,7 +91,8 @@ async function main(): Promise<void> {
 /** Builds a target with only the members that MediaWiki uses. */
 const targetAt = (port: number): Target =>
   ({
-    ...{ login: { ...LOGIN, host: "db", ip: "127.0.0.1", port, ca: "" }, listen: "127.0.0.1" },
+    login: { ...LOGIN, host: "db", ip: "127.0.0.1", port, ca: "" },
+    listen: "127.0.0.1",
     beside: (command) => [...command],
     mount: async () => () => undefined,
   }) as Pick<Target, "login" | "listen" | "beside" | "mount"> as Target;

@@ -120,6 +120,8 @@ async function operate(type: string, details: object = {}): Promise<string> {
 }
 
 const declared = (kind: string, name: string, spec: object): object => ({
-  ...{ apiVersion: API_VERSION, kind, metadata: { name, namespace: REF.namespace } },
+  apiVersion: API_VERSION,
+  kind,
+  metadata: { name, namespace: REF.namespace },
   spec: { cluster: REF.name, ...spec },
 });

@@ -2,7 +2,11 @@ import { expect, test } from "vitest";
 import { compare, experience, type Press } from "./users";
 
 const press = (text: string, from: number, to: number, error?: string): Press => ({
-  ...{ user: Number(text.split(".")[0]), text, from, to, error },
+  user: Number(text.split(".")[0]),
+  text,
+  from,
+  to,
+  error,
 });
 /** User 1 gets two errors, and user 2 waits for one slow response. */
 const PRESSES = [

@@ -139,8 +139,12 @@ export async function archiveRates(
   const { job, path } = subject.backUp("30000001");
   const base = await step("taking the base backup", () => watch(job));
   const archive = Archive.start({
-    ...{ directory: join(cluster.directory, "archive"), home: cluster.directory, tls: subject.certificates },
-    ...{ clusterId: cluster.intent.clusterId, password: ACCOUNTS.system.password, intervalMs: 5_000 },
+    directory: join(cluster.directory, "archive"),
+    home: cluster.directory,
+    tls: subject.certificates,
+    clusterId: cluster.intent.clusterId,
+    password: ACCOUNTS.system.password,
+    intervalMs: 5_000,
     source: { host: primary.host, port: PORTS.mysql },
     port: PORTS.mysql,
   });

@@ -10,7 +10,8 @@ import { waitUntil } from "../../testkit/waits";
 /** The memory settings of a 1 GiB pod, with agent timeouts that tolerate a heavily loaded machine. */
 const OPTIONS = {
   config: {
-    ...{ innodb_buffer_pool_size: "512M", innodb_redo_log_capacity: "256M" },
+    innodb_buffer_pool_size: "512M",
+    innodb_redo_log_capacity: "256M",
     // Cloning the second instance is not part of the measurement.
     clone_max_data_bandwidth: "0",
   },
@@ -118,6 +119,9 @@ async function fill(primary: Instance, gib: number): Promise<void> {
 }
 
 export const target = ({ primary }: Subject) => ({
-  ...{ host: primary.host, port: PORTS.mysql, user: ACCOUNTS.app.username },
-  ...{ password: ACCOUNTS.app.password, database: ACCOUNTS.app.database },
+  host: primary.host,
+  port: PORTS.mysql,
+  user: ACCOUNTS.app.username,
+  password: ACCOUNTS.app.password,
+  database: ACCOUNTS.app.database,
 });

@@ -22,7 +22,10 @@ export async function findClone(context: Context): Promise<Sought> {
   // A replica cluster already has this Secret for its replication link.
   if (context.cluster.spec.replicaOf === undefined) await context.applier.all([accessSecret(context, site)]);
   return {
-    ...{ command: "clone", ...cloning, place: { place: {} }, mark: `cluster ${site.name}` },
+    command: "clone",
+    ...cloning,
+    place: { place: {} },
+    mark: `cluster ${site.name}`,
     doing: `Cloning cluster ${site.name}`,
     failed: "The initial clone failed",
     ...repeated(context),

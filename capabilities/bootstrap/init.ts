@@ -61,7 +61,11 @@ async function findCopy(context: Context): Promise<Sought> {
     options: ofSql(observed.options ?? {}),
   };
   return {
-    ...{ command: "move-in", config, mark: "outside", place: { place: {} }, secrets: found.volumes },
+    command: "move-in",
+    config,
+    mark: "outside",
+    place: { place: {} },
+    secrets: found.volumes,
     doing: `Copying the databases of ${outsideName(source)}`,
     failed: "The initial copy failed",
     version: `${cluster.metadata.generation}-${found.version}`,
@@ -83,14 +87,17 @@ async function findFilling(context: Context, wanted: InitSpec): Promise<Sought> 
     data: POD_PATHS.data,
     options: ofSql(observed.options ?? {}),
     // A Secret that the user created before the cluster may specify different names.
-    ...{ database: valueOf(app, "database"), owner: valueOf(app, "username") },
+    database: valueOf(app, "database"),
+    owner: valueOf(app, "username"),
     ...(charset !== undefined && { charset }),
     ...(collation !== undefined && { collation }),
     sql: found.map(({ source }) => source),
   };
   const titles = found.map(({ source }) => source.title).join(", ");
   return {
-    ...{ command: "init", config, mark: "sql" },
+    command: "init",
+    config,
+    mark: "sql",
     place: place ?? { place: {} },
     secrets: found.flatMap(({ mounted }) => mounted ?? []),
     doing: titles === "" ? `Creating database ${config.database}` : `Running SQL from ${titles}`,

@@ -161,7 +161,10 @@ describe("bootstrapping from a MySQLBackup", () => {
     await w.run();
     const { gtids: gtid } = GOOD_RESULT;
     expect(w.cluster().status?.restored).toEqual({
-      ...{ backup: "nightly", path: PATH, time: "2026-11-21T12:05:00Z", gtid },
+      backup: "nightly",
+      path: PATH,
+      time: "2026-11-21T12:05:00Z",
+      gtid,
     });
   });
 
@@ -230,7 +233,8 @@ test("creates no instance when spec.bootstrap.restore is removed during the rest
 
 test("does not restore over an existing volume", async () => {
   w.kube.put({
-    ...{ apiVersion: "v1", kind: "PersistentVolumeClaim" },
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
     metadata: { name: "data-shop-0-0", namespace: "retail" },
   });
   await create(FROM_STORE);

@@ -85,11 +85,18 @@ async function findData(context: Context, name: string): Promise<Sought> {
   if ("waitsFor" in snapshot) return snapshot;
   const path = `VolumeSnapshot ${name}`;
   const config: AdoptConfig = {
-    ...{ snapshot: name, data: POD_PATHS.data, options: ofSql(observed.options ?? {}) },
+    snapshot: name,
+    data: POD_PATHS.data,
+    options: ofSql(observed.options ?? {}),
   };
   const declared = await declaredNames(context);
   return {
-    ...{ command: "adopt", config, place: { place: {} }, secrets: [], mark: path, snapshot },
+    command: "adopt",
+    config,
+    place: { place: {} },
+    secrets: [],
+    mark: path,
+    snapshot,
     doing: `Restoring ${path}`,
     failed: "The restore from spec.storage.dataSource failed",
     outcome: (result) => outcomeOf(result, { location: path, backup: undefined, declared }),
@@ -111,7 +118,10 @@ async function findFilling(context: Context, wanted: RestoreSource): Promise<Sou
   const declared = await declaredNames(context);
   const { encryption } = cluster.spec.backup ?? {};
   const config: RestoreConfig = {
-    ...{ store: configOf(place.place), path, data: POD_PATHS.data, options: ofSql(observed.options ?? {}) },
+    store: configOf(place.place),
+    path,
+    data: POD_PATHS.data,
+    options: ofSql(observed.options ?? {}),
     ...(to && { to }),
     ...(skipGtids !== undefined && { skipGtids }),
     ...(encryption && { key: `${BACKUP_PATHS.key}/key` }),
@@ -119,7 +129,11 @@ async function findFilling(context: Context, wanted: RestoreSource): Promise<Sou
     ...(cluster.spec.replicaOf && { follows: true }),
   };
   return {
-    ...{ command: "restore", config, place, secrets: keySecret(cluster), mark: path },
+    command: "restore",
+    config,
+    place,
+    secrets: keySecret(cluster),
+    mark: path,
     ...(snapshot && { snapshot }),
     doing: backup === undefined ? `Restoring ${location}` : `Restoring ${backup} from ${location}`,
     failed: "The restore failed",

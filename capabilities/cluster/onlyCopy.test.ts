@@ -9,7 +9,12 @@ const configuration = { term: 1, version: 1, voters: VOTERS, witnesses: [], k: 1
 const leads = { role: "primary", configuration, quorum: { voters: 3, needed: 2, alive: 3 } } as const;
 const pod = { uid: "u", terminating: false };
 const instances = ["shop-0", "shop-1", "shop-2"].map((name): ObservedInstance => ({
-  ...{ name, kind: "voter", group: "", wanted: true, pod, volumeDeleted: true },
+  name,
+  kind: "voter",
+  group: "",
+  wanted: true,
+  pod,
+  volumeDeleted: true,
   member: name === "shop-0" ? member(name, leads) : member(name),
 }));
 const led = membersFrom(sample(), instances);

@@ -25,7 +25,8 @@ export function podTrouble(pod: Pick<V1Pod, "status">): PodTrouble | undefined {
   // An environment variable refers to a missing Secret or key.
   if (waiting.reason === "CreateContainerConfigError" && /\bsecret\b/i.test(message))
     return {
-      ...{ reason: "SecretIncomplete", container },
+      reason: "SecretIncomplete",
+      container,
       message: `${message}. The pod will start automatically once you add it.`,
     };
   const reason = /ImagePull|InvalidImageName|ErrImage/.test(waiting.reason) ? "ImagePull" : waiting.reason;

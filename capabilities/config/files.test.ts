@@ -36,7 +36,10 @@ async function ready(): Promise<void> {
 test("later option files override earlier ones, and spec.config overrides all files", async () => {
   await ready();
   expect(effective()).toMatchObject({
-    ...{ max_connections: "400", wait_timeout: "60", innodb_page_cleaners: "2", sort_buffer_size: "1M" },
+    max_connections: "400",
+    wait_timeout: "60",
+    innodb_page_cleaners: "2",
+    sort_buffer_size: "1M",
   });
   expect(w.condition("ConfigApplied")).toMatchObject({ status: "True" });
 });

@@ -9,10 +9,16 @@ const ended = { name: "mysql", state: { terminated: { finishedAt: "2026-11-21T11
 const runs = (name: string) => ({ name, state: { running: {} } });
 const pod = (containerStatuses: object[], metadata: object = {}): Pod =>
   ({
-    ...{ apiVersion: "v1", kind: "Pod", status: { containerStatuses } },
+    apiVersion: "v1",
+    kind: "Pod",
+    status: { containerStatuses },
     metadata: {
-      ...{ name: "shop-0-0", namespace: "retail", uid: "u" },
-      ...{ deletionTimestamp: "2026-11-21T12:01:30Z", deletionGracePeriodSeconds: 120, ...metadata },
+      name: "shop-0-0",
+      namespace: "retail",
+      uid: "u",
+      deletionTimestamp: "2026-11-21T12:01:30Z",
+      deletionGracePeriodSeconds: 120,
+      ...metadata,
     },
   }) as unknown as Pod;
 

@@ -227,7 +227,9 @@ function surroundings(
   return [
     ...extra,
     ...access(place, {
-      ...{ instances, pools, accounts: [...new Set(accounts)] },
+      instances,
+      pools,
+      accounts: [...new Set(accounts)],
       bothFamilies: wantsBothFamilies(spec),
     }),
     disruptionBudget(place, { voters, maxUnavailable, pools }),
@@ -288,7 +290,9 @@ function observe(
   };
   const found = { ...base(member), ...replicasIn(existing), pod: podOf(member.name, pods) };
   return {
-    ...{ ...found, wanted: true, target },
+    ...found,
+    wanted: true,
+    target,
     ...withSize({ ...found, target }, { input, existing, pod: findPod(member.name, pods) }),
     ...(refused && { refused }),
     ...(volumeDeleted && { volumeDeleted }),

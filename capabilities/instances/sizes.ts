@@ -26,8 +26,11 @@ export function withSize({ pod, target }: Sized, { input, existing, pod: found }
   };
   const wanted = resources(cluster);
   const { revision, sizing, resizeFailed } = sizingOf({
-    ...{ pod: found, existing, revision: target.revision },
-    ...{ wanted, revisionWith },
+    pod: found,
+    existing,
+    revision: target.revision,
+    wanted,
+    revisionWith,
   });
   if (revision === undefined) return {};
   return {

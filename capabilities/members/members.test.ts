@@ -256,7 +256,9 @@ test.each([
 ])("advises deleting all volumes of a lost member (extra volumes: %i)", async (count, advice) => {
   await w.ready();
   const extra = Array.from({ length: count }, (_, at) => ({
-    ...{ name: `volume${at}`, size: "1Gi", mountPath: `/logs/${at}` },
+    name: `volume${at}`,
+    size: "1Gi",
+    mountPath: `/logs/${at}`,
   }));
   w.kube.put({ ...w.cluster(), spec: { ...w.cluster().spec, storage: { size: "10Gi", extra } } } as never);
   w.agents.members.delete("shop-2");

@@ -151,7 +151,10 @@ test("reports quorum loss when two of three volumes are emptied, although their 
 test("reports DataLost and advises restoring a backup when all volumes are emptied", () => {
   const fresh = { term: 0, ready: false, phase: "waits for the leader to take it into the cluster" };
   const instances = ["shop-0", "shop-1", "shop-2"].map((name): ObservedInstance => ({
-    ...{ name, kind: "voter", group: "", wanted: true },
+    name,
+    kind: "voter",
+    group: "",
+    wanted: true,
     member: member(name, fresh),
   }));
   const stopped = { type: "Available", status: "False", reason: "Stopped", message: "" } as const;
@@ -161,8 +164,10 @@ test("reports DataLost and advises restoring a backup when all volumes are empti
   const status = statusOf(cluster, { ...input, observed: { instances, options: {} } });
   const found = new Map(status.conditions?.map((one) => [one.type, `${one.status}/${one.reason}`]));
   expect(Object.fromEntries(found)).toMatchObject({
-    ...{ Ready: "False/DataLost", Available: "False/NoPrimary" },
-    ...{ FaultTolerant: "False/NoSpareVoter", Stalled: "True/DataLost" },
+    Ready: "False/DataLost",
+    Available: "False/NoPrimary",
+    FaultTolerant: "False/NoSpareVoter",
+    Stalled: "True/DataLost",
   });
   const stalled = status.conditions?.find(({ type }) => type === "Stalled");
   expect(stalled?.message).toContain("recreate it with spec.bootstrap.restore");

@@ -56,7 +56,9 @@ function account(cluster: Cluster, name: string, user: string, grants: Grants): 
     apiVersion: API_VERSION,
     kind: MYSQLUSER_KIND,
     metadata: {
-      ...{ name, namespace, labels: clusterLabels(c, "exporter") },
+      name,
+      namespace,
+      labels: clusterLabels(c, "exporter"),
       ownerReferences: [ownerOf(cluster)],
     },
     spec: { cluster: c, name: user, require: "ssl", rotate: ROTATE, grants },

@@ -68,21 +68,29 @@ export function configOf({ cluster, wanted, isCertified }: Omit<ExporterInput, "
   const port = isCertified ? ADMIN_PORT : MYSQL_PORT;
   const authority = `${METRICS_PATHS.tls}/ca.crt`;
   const config: MetricsConfig = {
-    ...{ namespace, cluster: c, listen: { port: METRICS_PORT } },
+    namespace,
+    cluster: c,
+    listen: { port: METRICS_PORT },
     members: membersOf(cluster).map(({ name, kind }) => ({
-      ...{ instance: name, host: instanceHost(c, name, namespace), healthPort: HEALTH_PORT },
+      instance: name,
+      host: instanceHost(c, name, namespace),
+      healthPort: HEALTH_PORT,
       ...(kind !== "witness" && { port }),
     })),
     ...(hasExporter(wanted) && {
       exporter: {
-        ...{ url: `http://127.0.0.1:${EXPORTER_PORT}`, account: METRICS_PATHS.account, authority },
-        ...{ login: LOGIN_FILE, collectors: chosenCollectors(exporter.collectors, exporter.args) },
+        url: `http://127.0.0.1:${EXPORTER_PORT}`,
+        account: METRICS_PATHS.account,
+        authority,
+        login: LOGIN_FILE,
+        collectors: chosenCollectors(exporter.collectors, exporter.args),
       },
     }),
     ...(queriesFrom.length > 0 && {
       queries: {
         folders: queriesFrom.map((_, at) => `${METRICS_PATHS.queries}/${at}`),
-        ...{ account: METRICS_PATHS.queriesAccount, authority },
+        account: METRICS_PATHS.queriesAccount,
+        authority,
       },
     }),
   };

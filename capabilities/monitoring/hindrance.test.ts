@@ -4,7 +4,9 @@ import { hindranceOf } from "./hindrance";
 
 const now = new Date("2026-11-21T12:00:00Z");
 const pod = (status: object): Pod => ({
-  ...{ apiVersion: "v1", kind: "Pod", metadata: { name: "shop-exporter-1", namespace: "retail" } },
+  apiVersion: "v1",
+  kind: "Pod",
+  metadata: { name: "shop-exporter-1", namespace: "retail" },
   status,
 });
 const container = (name: string, more: object) => ({ name, restartCount: 0, ...more });

@@ -114,7 +114,9 @@ test("reports an exporter image pull error in status.pending while the cluster s
   const labels = clusterLabels("shop", "exporter");
   const waiting = { reason: "ErrImagePull", message: "no such image" };
   w.kube.put({
-    ...{ apiVersion: "v1", kind: "Pod", metadata: { name: "shop-exporter-1", namespace: "retail", labels } },
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "shop-exporter-1", namespace: "retail", labels },
     status: {
       phase: "Pending",
       containerStatuses: [{ name: "exporter", restartCount: 0, state: { waiting } }],

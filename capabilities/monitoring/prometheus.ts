@@ -12,7 +12,8 @@ export const OPERATOR = "monitoring.coreos.com/v1";
 export type Labels = Readonly<Record<string, string>>;
 
 export const metadataOf = (cluster: Cluster, name: string, labels: Labels = {}): KubeObject["metadata"] => ({
-  ...{ name, namespace: cluster.metadata.namespace },
+  name,
+  namespace: cluster.metadata.namespace,
   // Porpoise's labels take precedence, because they determine ownership.
   labels: { ...labels, ...clusterLabels(cluster.metadata.name, "monitoring") },
   ownerReferences: [ownerOf(cluster)],
@@ -29,7 +30,9 @@ export function podMonitor(cluster: Cluster, wanted: NonNullable<Monitoring["pod
       selector: { matchLabels: { [LABEL.cluster]: c, [LABEL.component]: COMPONENT } },
       podMetricsEndpoints: [
         {
-          ...{ port: PORT_NAME, path: "/metrics", honorLabels: true },
+          port: PORT_NAME,
+          path: "/metrics",
+          honorLabels: true,
           ...(wanted.interval !== undefined && { interval: wanted.interval }),
           // With these labels, replacing the exporter pod would start new time series.
           relabelings: [{ action: "labeldrop", regex: "pod|container|endpoint" }],

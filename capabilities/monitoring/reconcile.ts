@@ -22,13 +22,17 @@ const ownDeployment = (c: string) => ({ apiVersion: "apps/v1", kind: "Deployment
 const dashboardRef = (c: string) => ({ apiVersion: "v1", kind: "ConfigMap", name: names.dashboard(c) });
 
 const operatorRef = ({ name, namespace }: Context, kind: "PodMonitor" | "PrometheusRule"): Ref => ({
-  ...{ apiVersion: OPERATOR, kind, namespace },
+  apiVersion: OPERATOR,
+  kind,
+  namespace,
   name: names.monitor(name),
 });
 
 const accountRefs = ({ name, namespace }: Context): readonly Ref[] =>
   [names.exporter(name), names.queries(name)].map((account) => ({
-    ...{ apiVersion: API_VERSION, kind: MYSQLUSER_KIND, namespace },
+    apiVersion: API_VERSION,
+    kind: MYSQLUSER_KIND,
+    namespace,
     name: account,
   }));
 

@@ -41,7 +41,9 @@ export function proxyPolicy(
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
     metadata: {
-      ...{ name: names.proxy(name), namespace, labels: clusterLabels(name, "network") },
+      name: names.proxy(name),
+      namespace,
+      labels: clusterLabels(name, "network"),
       ownerReferences: [ownerOf(cluster)],
     },
     spec: {

@@ -60,7 +60,9 @@ export async function readChoice(
   purged: GtidText | undefined,
 ): Promise<Choice> {
   const backups = await kube.list<MySQLBackup & KubeObject>({
-    ...{ apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace },
+    apiVersion: API_VERSION,
+    kind: MYSQLBACKUP_KIND,
+    namespace,
     labels: { [LABEL.cluster]: name },
   });
   return chooseBackup(backups, { cluster: name, clusterId, ...(purged !== undefined && { purged }) });

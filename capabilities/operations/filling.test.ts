@@ -24,7 +24,9 @@ function backup(name: string, status: object): MySQLBackup {
   const path = `${clusterId}/base/${name}`;
   const good = { phase: "Succeeded", path, gtid: `${UUID}:1-2000`, store: STORES.stores?.[0] };
   return {
-    ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackup", spec: { cluster: "shop" } },
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLBackup",
+    spec: { cluster: "shop" },
     metadata: { name, namespace: "retail", labels: { "porpoise.dev/cluster": "shop" } },
     status: { endTime: "2026-11-21T02:30:00Z", ...good, ...status },
   } as MySQLBackup;

@@ -79,7 +79,10 @@ function fillingFrom(
 ): Filling {
   const { encryption } = cluster.spec.backup ?? {};
   const config: RestoreConfig = {
-    ...{ store: configOf(place.place), path, data: POD_PATHS.data, joins: true },
+    store: configOf(place.place),
+    path,
+    data: POD_PATHS.data,
+    joins: true,
     ...(encryption && { key: `${BACKUP_PATHS.key}/key` }),
     ...(snapshot && { snapshot: POD_PATHS.data }),
   };
@@ -89,8 +92,10 @@ function fillingFrom(
 }
 
 const setRef = ({ namespace }: Context, name: string): Ref => ({
-  ...{ apiVersion: "apps/v1", kind: "StatefulSet" },
-  ...{ namespace, name },
+  apiVersion: "apps/v1",
+  kind: "StatefulSet",
+  namespace,
+  name,
 });
 
 async function targetOf(context: Context, { name, group, fillsFrom }: Filled): Promise<Target> {
@@ -100,7 +105,9 @@ async function targetOf(context: Context, { name, group, fillsFrom }: Filled): P
   return {
     instance: name,
     cluster: memberCluster(context.cluster, { name, group }),
-    ...{ job: `${name}-refill`, purpose: "restore", version: fillsFrom },
+    job: `${name}-refill`,
+    purpose: "restore",
+    version: fillsFrom,
     beginWithinMs: BEGIN_MS,
     ...(affinity && { affinity }),
   };

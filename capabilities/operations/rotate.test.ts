@@ -22,7 +22,10 @@ function user(name: string, spec: Partial<MySQLUserSpec> = {}): void {
   const metadata = { name, namespace: "retail" };
   const status = { passwordChangedAt: "2020-01-01T00:00:00Z" };
   const object: MySQLUser = {
-    ...{ apiVersion: API_VERSION, kind: "MySQLUser", metadata, status },
+    apiVersion: API_VERSION,
+    kind: "MySQLUser",
+    metadata,
+    status,
     spec: { cluster: "shop", ...spec },
   };
   w.kube.put(object);

@@ -17,7 +17,10 @@ function situation(
   const cluster = sample({ instances: 2, witness: {}, encryption: { keyring: { secretName: "vault" } } });
   const annotations = annotation === undefined ? {} : { "porpoise.dev/rotate": annotation };
   const instances = keyrings.map((keyring, at) => ({
-    ...{ name: `shop-${at}`, kind: "voter", wanted: true, pod: { uid: uids[at] } },
+    name: `shop-${at}`,
+    kind: "voter",
+    wanted: true,
+    pod: { uid: uids[at] },
     member: { name: `shop-${at}`, ready: true, mysqld: "running", errant: "", keyring },
   }));
   const witness = { name: "shop-witness", kind: "witness", wanted: true, pod: { uid: "w" } };

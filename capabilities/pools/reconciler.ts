@@ -10,11 +10,16 @@ export const createReadPoolReconciler = (book: PoolBook): Reconciler => ({
   name: "pools",
   rights: [
     {
-      ...{ apiVersion: API_VERSION, kinds: [MYSQLREADPOOL_KIND], verbs: ["get", "list", "watch"] },
+      apiVersion: API_VERSION,
+      kinds: [MYSQLREADPOOL_KIND],
+      verbs: ["get", "list", "watch"],
       why: "applies the size that an autoscaler has set for a read replica pool",
     },
     {
-      ...{ apiVersion: API_VERSION, kinds: [MYSQLREADPOOL_KIND], part: "status", verbs: ["patch"] },
+      apiVersion: API_VERSION,
+      kinds: [MYSQLREADPOOL_KIND],
+      part: "status",
+      verbs: ["patch"],
       why: "reports the pool's current size",
     },
   ],

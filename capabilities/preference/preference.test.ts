@@ -7,7 +7,10 @@ import { decidePreference, type PreferenceInput, type PreferenceStep, type Voter
 const NOON = Date.parse("2026-11-23T12:00:00Z");
 const minutesAgo = (minutes: number): number => NOON - minutes * 60_000;
 const voter = (name: string, weight: number, more: Partial<Voter> = {}): Voter => ({
-  ...{ name, weight, lacks: undefined, readySinceMs: minutesAgo(90) },
+  name,
+  weight,
+  lacks: undefined,
+  readySinceMs: minutesAgo(90),
   ...more,
 });
 const came = (minutes: number, reason: NonNullable<PreferenceInput["last"]>["reason"], from = "a") => ({
@@ -20,7 +23,9 @@ const B = voter("b", 50);
 const C = voter("c", 50);
 const handOver: PreferenceStep = { do: "handOver", to: "a" };
 const until = (time: string, againMs: number): PreferenceStep => ({
-  ...{ do: "wait", to: "a", againMs },
+  do: "wait",
+  to: "a",
+  againMs,
   waitsFor: `all instances to stay healthy until 2026-11-23T${time}:00Z`,
 });
 
@@ -88,7 +93,9 @@ test("does not reverse a switchover that a user requested", async () => {
   const played = await ledByAnother();
   const { term = 0 } = played.agents.members.get("shop-0") ?? {};
   played.kube.put({
-    ...{ apiVersion: API_VERSION, kind: "MySQLOperation", metadata: { name: "mine", namespace: "retail" } },
+    apiVersion: API_VERSION,
+    kind: "MySQLOperation",
+    metadata: { name: "mine", namespace: "retail" },
     spec: { cluster: "shop", type: "switchover" },
     status: { phase: "Succeeded", before: { term: String(term - 1) } },
   } as KubeObject);

@@ -7,7 +7,9 @@ export const preferredPrimaryReconciler: Reconciler = {
   name: "preference",
   rights: [
     {
-      ...{ apiVersion: API_VERSION, kinds: [MYSQLOPERATION_KIND], verbs: ["list"] },
+      apiVersion: API_VERSION,
+      kinds: [MYSQLOPERATION_KIND],
+      verbs: ["list"],
       why: "avoids reversing a switchover that a user requested",
     },
   ],

@@ -14,12 +14,17 @@ const podsWith = (one: ProgramPackage) => ({
 });
 const set = (one: ProgramPackage, name = "shop-0"): KubeObject =>
   ({
-    ...{ apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name, namespace: "retail" } },
+    apiVersion: "apps/v1",
+    kind: "StatefulSet",
+    metadata: { name, namespace: "retail" },
     spec: { template: { spec: podsWith(one) } },
   }) as KubeObject;
 const pod = (one: ProgramPackage, phase: string): KubeObject => ({
-  ...{ apiVersion: "v1", kind: "Pod", metadata: { name: "shop-0-0", namespace: "retail" } },
-  ...{ spec: podsWith(one), status: { phase } },
+  apiVersion: "v1",
+  kind: "Pod",
+  metadata: { name: "shop-0-0", namespace: "retail" },
+  spec: podsWith(one),
+  status: { phase },
 });
 
 function scene() {

@@ -30,11 +30,15 @@ const OWNERS = [
 
 export const PACKAGE_RIGHTS: readonly Right[] = [
   {
-    ...{ apiVersion: "v1", kinds: ["ConfigMap"], verbs: ["list", "create", "delete"] },
+    apiVersion: "v1",
+    kinds: ["ConfigMap"],
+    verbs: ["list", "create", "delete"],
     why: "delivers Porpoise's code to pods when there is no Porpoise image, and deletes the code of earlier releases",
   },
   ...OWNERS.map(({ apiVersion, kind }): Right => ({
-    ...{ apiVersion, kinds: [kind], verbs: ["list"] },
+    apiVersion,
+    kinds: [kind],
+    verbs: ["list"],
     why: "determines which code ConfigMaps are still in use",
   })),
 ];
@@ -96,8 +100,10 @@ export class PackageMaps {
 
   private async namesIn(namespace: string): Promise<ReadonlySet<string>> {
     const maps = await this.kube.list({
-      ...{ ...CONFIG_MAP, namespace },
-      ...{ labelled: [LABEL.package], metadataOnly: true },
+      ...CONFIG_MAP,
+      namespace,
+      labelled: [LABEL.package],
+      metadataOnly: true,
     });
     return new Set(maps.map(({ metadata }) => metadata.name));
   }

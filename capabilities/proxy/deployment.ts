@@ -165,7 +165,9 @@ export function buildProxyDisruptionBudget(cluster: Cluster): Built<V1PodDisrupt
     apiVersion: "policy/v1",
     kind: "PodDisruptionBudget",
     metadata: {
-      ...{ name: names.proxy(clusterName), namespace, labels: clusterLabels(clusterName, COMPONENT) },
+      name: names.proxy(clusterName),
+      namespace,
+      labels: clusterLabels(clusterName, COMPONENT),
       ownerReferences: [ownerOf(cluster)],
     },
     spec: { maxUnavailable: 1, selector: { matchLabels: podLabels(clusterName) } },

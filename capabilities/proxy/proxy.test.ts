@@ -32,7 +32,10 @@ test("builds two pods with HAProxy and the sidecar by default", () => {
 
 test("applies every proxy option to the Deployment", () => {
   const proxy: Proxy = {
-    ...{ type: "haproxy", instances: 3, maxConnections: 200, config: "timeout client 1h\n" },
+    type: "haproxy",
+    instances: 3,
+    maxConnections: 200,
+    config: "timeout client 1h\n",
     check: { interval: "5s", fall: 2, rise: 1 },
     service: { ipFamilyPolicy: "PreferDualStack" },
     resources: { requests: { cpu: 1 }, limits: { memory: "1Gi" } },
@@ -190,7 +193,9 @@ const proxyPod = (message: string): Pod => {
   const own = { name: "proxy", ready: false, state: { waiting: { reason: "CrashLoopBackOff" } } };
   const labels = { "porpoise.dev/cluster": "shop", "app.kubernetes.io/component": "proxy" };
   return {
-    ...{ apiVersion: "v1", kind: "Pod", metadata: { name: "shop-proxy-x", namespace: "retail", labels } },
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "shop-proxy-x", namespace: "retail", labels },
     status: { containerStatuses: [{ ...own, lastState: { terminated } }] },
   } as unknown as Pod;
 };

@@ -138,7 +138,10 @@ function begin(namespaces: readonly string[], extraWatches: readonly Watch[] = [
     void controller.stop();
   };
   return {
-    ...{ lines, ran, operations, cache },
+    lines,
+    ran,
+    operations,
+    cache,
     dead: () => controllerTroubles({ watches: board.ages(), sweeps: controller.swept }),
     unready: () => controllerUnready(controller.hasSwept, controller.swept),
     refused: () => refusals.states.filter((one) => one.refused).map(({ namespace }) => namespace),
@@ -253,7 +256,9 @@ test("delays reconciles for two seconds after the primary's pod is deleted", asy
     apiVersion: "v1",
     kind: "Pod",
     metadata: {
-      ...{ name: role, namespace: "retail", deletionTimestamp: "2026-12-26T20:00:00Z" },
+      name: role,
+      namespace: "retail",
+      deletionTimestamp: "2026-12-26T20:00:00Z",
       labels: { [LABEL.cluster]: "shop", [LABEL.role]: role },
     },
   });

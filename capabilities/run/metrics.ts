@@ -125,7 +125,9 @@ function archived(registers: Registry[], { archives = () => [] }: Sources): void
     valueOf: (one: ReturnType<typeof archives>[number]) => number | undefined,
   ): Gauge<"namespace" | "cluster"> =>
     new Gauge({
-      ...{ name, help, registers },
+      name,
+      help,
+      registers,
       labelNames: ["namespace", "cluster"],
       collect() {
         this.reset();
@@ -163,8 +165,10 @@ function troubles(registers: Registry[], { known = () => [] }: Sources): void {
           if (isBad(one) && one.status !== "Unknown")
             this.set(
               {
-                ...{ namespace: metadata.namespace, cluster: metadata.name },
-                ...{ condition: one.type, reason: one.reason },
+                namespace: metadata.namespace,
+                cluster: metadata.name,
+                condition: one.type,
+                reason: one.reason,
               },
               1,
             );

@@ -18,8 +18,10 @@ export function placeIn(text = ""): Place | undefined {
 }
 
 export const clusterRef = ({ name, namespace }: Place) => ({
-  ...{ apiVersion: API_VERSION, kind: "MySQLCluster" },
-  ...{ namespace, name },
+  apiVersion: API_VERSION,
+  kind: "MySQLCluster",
+  namespace,
+  name,
 });
 
 export interface SiteLeader {

@@ -86,7 +86,10 @@ async function readNearSite(asking: Asking, cluster: MySQLCluster): Promise<Soug
   };
   const { username, password } = loginForReaders(cluster, replication);
   return {
-    ...{ name: where, clusterId, cluster, primary: primaryOf(cluster, tls) },
+    name: where,
+    clusterId,
+    cluster,
+    primary: primaryOf(cluster, tls),
     access: { "repl-username": username, "repl-password": password, "ca.crt": valueOf(agent, "ca.crt") },
     agents: [valueOf(system, "username"), replication.username],
   };

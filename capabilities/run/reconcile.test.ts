@@ -292,7 +292,7 @@ test("renews certificates but changes nothing else in a cluster that is paused f
 test("requeues soon when a voter briefly misses heartbeats, because no watch reports its recovery", async () => {
   await ready();
   const late = { voters: 3, needed: 2, alive: 2 };
-  agents.members.set("shop-0", member("shop-0", { ...{ role: "primary", term: 1 }, quorum: late }));
+  agents.members.set("shop-0", member("shop-0", { role: "primary", term: 1, quorum: late }));
   expect(await reconcile(ports, KEY)).toEqual({ requeueAfterMs: 2_000 });
   expect(condition("FaultTolerant")?.reason).toBe("NoSpareVoter");
   serve("shop-0");

@@ -22,8 +22,13 @@ test("data Services have no selector, so healthy pods stay in them after an API 
 
 test("applies custom load balancers, ports, labels and per-instance Services", () => {
   const balancer = {
-    ...{ type: "LoadBalancer", port: 13306, nodePort: 30306, loadBalancerClass: "service.k8s.aws/nlb" },
-    ...{ sourceRanges: ["10.0.0.0/8"], externalTrafficPolicy: "Local", ipFamilyPolicy: "SingleStack" },
+    type: "LoadBalancer",
+    port: 13306,
+    nodePort: 30306,
+    loadBalancerClass: "service.k8s.aws/nlb",
+    sourceRanges: ["10.0.0.0/8"],
+    externalTrafficPolicy: "Local",
+    ipFamilyPolicy: "SingleStack",
     annotations: { "service.beta.kubernetes.io/aws-load-balancer-scheme": "internal" },
     labels: { team: "retail" },
   } as const;

@@ -44,7 +44,9 @@ export function linkService({ cluster, name, namespace }: Context): Built<V1Serv
     apiVersion: "v1",
     kind: "Service",
     metadata: {
-      ...{ name: names.link(name), namespace, labels: clusterLabels(name, COMPONENT) },
+      name: names.link(name),
+      namespace,
+      labels: clusterLabels(name, COMPONENT),
       ownerReferences: [ownerOf(cluster)],
     },
     spec: {

@@ -21,7 +21,8 @@ export function volumesShown(facts: Facts): readonly Shown[] | undefined {
 function shownOf(state: VolumeState, facts: Facts): Shown {
   const { name, instance, wantedBytes, hasBytes, storageClass, waitsFor } = state;
   const size = {
-    ...{ wanted: canonicalQuantity(wantedBytes), has: canonicalQuantity(hasBytes) },
+    wanted: canonicalQuantity(wantedBytes),
+    has: canonicalQuantity(hasBytes),
     ...(storageClass !== undefined && { storageClass }),
   };
   if (waitsFor === undefined) return { name, instance, ...size };

@@ -7,19 +7,30 @@ const GI = 2 ** 30;
 
 const due = (instance: string, more: Partial<Wish> = {}, free = 1): Wish => ({
   volume: {
-    ...{ name: `data-${instance}-0`, instance, group: "", storageClass: "fast" },
-    ...{ askedBytes: 10 * GI, hasBytes: 10 * GI, disk: { totalBytes: 10 * GI, freeBytes: free * GI } },
+    name: `data-${instance}-0`,
+    instance,
+    group: "",
+    storageClass: "fast",
+    askedBytes: 10 * GI,
+    hasBytes: 10 * GI,
+    disk: { totalBytes: 10 * GI, freeBytes: free * GI },
   },
-  ...{ wantedBytes: 20 * GI, isUrgent: false, isDue: true },
+  wantedBytes: 20 * GI,
+  isUrgent: false,
+  isDue: true,
   ...more,
 });
 
 const quota = (hard: Record<string, string>, used: Record<string, string>): ResourceQuota => ({
-  ...{ apiVersion: "v1", kind: "ResourceQuota", metadata: { name: "storage" } },
+  apiVersion: "v1",
+  kind: "ResourceQuota",
+  metadata: { name: "storage" },
   status: { hard, used },
 });
 const fast = (allowVolumeExpansion: boolean): StorageClass => ({
-  ...{ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name: "fast" } },
+  apiVersion: "storage.k8s.io/v1",
+  kind: "StorageClass",
+  metadata: { name: "fast" },
   allowVolumeExpansion,
 });
 

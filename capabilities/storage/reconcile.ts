@@ -110,7 +110,10 @@ function stateOf(wish: Wish): VolumeState {
   const { volume, wantedBytes, waitsFor, isStuck, isAtMax, movesTo, shrinks } = wish;
   const { name, instance, hasBytes, storageClass, extra } = volume;
   return {
-    ...{ name, instance, wantedBytes, hasBytes },
+    name,
+    instance,
+    wantedBytes,
+    hasBytes,
     ...(extra !== undefined && { extra }),
     ...(waitsFor !== undefined && { waitsFor }),
     ...(isStuck && { isStuck }),

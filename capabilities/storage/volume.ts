@@ -50,8 +50,10 @@ export function volumeOf(claim: Claim, owner: Owner): Volume | undefined {
   const [asked, has] = [spec?.resources?.requests?.["storage"], status?.capacity?.["storage"]];
   if (metadata.deletionTimestamp !== undefined || asked === undefined || has === undefined) return undefined;
   return {
-    ...{ name: metadata.name, ...owner },
-    ...{ askedBytes: parseQuantity(asked), hasBytes: parseQuantity(has) },
+    name: metadata.name,
+    ...owner,
+    askedBytes: parseQuantity(asked),
+    hasBytes: parseQuantity(has),
     ...(spec?.storageClassName !== undefined && { storageClass: spec.storageClassName }),
     ...noted(metadata),
     ...troubleOf(claim),

@@ -21,7 +21,11 @@ interface Case {
 function volume({ has, asked = has, used, disk = 0.99 * has, grownFrom, ...more }: Case): Volume {
   const { data: _, ...trouble } = more;
   return {
-    ...{ name: "data-shop-0-0", instance: "shop-0", group: "", hasBytes: has * GI, askedBytes: asked * GI },
+    name: "data-shop-0-0",
+    instance: "shop-0",
+    group: "",
+    hasBytes: has * GI,
+    askedBytes: asked * GI,
     ...trouble,
     ...(grownFrom !== undefined && { grownFromBytes: grownFrom * GI }),
     ...(used !== undefined && { disk: { totalBytes: disk * GI, freeBytes: (disk - used) * GI } }),

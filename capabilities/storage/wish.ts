@@ -53,7 +53,9 @@ export function wishOf(volume: Volume, rule: SizeRule, dataBytes = 0): Wish {
   const asked = Math.max(rule.sizeBytes, bounded, hasBytes);
   const wantedBytes = refused === undefined ? Math.max(asked, askedBytes) : asked;
   const wish = {
-    ...{ volume, wantedBytes, isUrgent: bounded > hasBytes },
+    volume,
+    wantedBytes,
+    isUrgent: bounded > hasBytes,
     ...(room !== undefined && bounded <= hasBytes && { isAtMax: true as const }),
   };
   if (isGrowing) return { ...wish, isDue: false, ...growthOf(volume) };

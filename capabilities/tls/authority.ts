@@ -79,7 +79,8 @@ async function valuesAfter(
 ): Promise<Record<string, string> | undefined> {
   const [certificate, key] = [valueOf(ca, "tls.crt"), valueOf(ca, "tls.key")];
   const pair = (one: KeyPair, trusted: readonly string[]) => ({
-    ...{ "tls.crt": one.certificate, "tls.key": one.key },
+    "tls.crt": one.certificate,
+    "tls.key": one.key,
     "ca.crt": trusted.length === 1 ? one.certificate : bundleOf(trusted.map((each) => each.trim())),
   });
   if (step.do === "announce") {

@@ -220,8 +220,11 @@ test("requests a certificate from cert-manager, reports its errors and serves th
 test("reports cert-manager's message for a missing issuer, and fails after five minutes", async () => {
   const words = 'Referenced "Issuer" not found';
   const object = (kind: string, name: string, status: IssuedCertificate["status"]): IssuedCertificate => ({
-    ...{ apiVersion: "cert-manager.io/v1", kind, metadata: { name, namespace: "retail" } },
-    ...{ spec: {}, status },
+    apiVersion: "cert-manager.io/v1",
+    kind,
+    metadata: { name, namespace: "retail" },
+    spec: {},
+    status,
   });
   w.change({ tls: { issuer: { name: "company" } } });
   await runs();
@@ -241,7 +244,8 @@ test("reports cert-manager's message for a missing issuer, and fails after five 
   w.nowMs += 301_000;
   await runs();
   expect(w.condition("TLSValid")).toMatchObject({
-    ...{ status: "False", reason: "IssuerFailed" },
+    status: "False",
+    reason: "IssuerFailed",
     message: expect.stringContaining(
       `cert-manager's Issuer company has not issued a certificate: ${words}.`,
     ) as string,

@@ -125,8 +125,10 @@ test("renews a webhook certificate without key identifiers", async () => {
   const request = { commonName: "x", dnsNames: [SERVICE_NAME], usages: [], ...validity() };
   const leaf = await formerLeaf(ca, request);
   const facts = (of: string, authority: string) => ({
-    ...{ stored: { certificate: of, authority }, bundles: [authority, authority] },
-    ...{ hosts: [SERVICE_NAME], now },
+    stored: { certificate: of, authority },
+    bundles: [authority, authority],
+    hosts: [SERVICE_NAME],
+    now,
   });
   expect(nextStep(facts(leaf.certificate, ca.certificate))).toMatchObject({
     what: "renew",

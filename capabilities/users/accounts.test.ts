@@ -66,7 +66,9 @@ test("unchanged accounts cause no API requests or agent updates, even after a co
 describe("a MySQLUser's password", () => {
   const own = (labels: object, data: Record<string, string> = { password: "mine" }): void =>
     w.kube.put({
-      ...{ apiVersion: "v1", kind: "Secret", metadata: { name: "mine", namespace: "retail", labels } },
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: "mine", namespace: "retail", labels },
       data: Object.fromEntries(Object.entries(data).map(([key, value]) => [key, btoa(value)])),
     } as Secret);
 

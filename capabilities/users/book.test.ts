@@ -3,7 +3,9 @@ import { DeclaredBook } from "./book";
 import type { Declared } from "./kind";
 
 const user = (resourceVersion: string): Declared => ({
-  ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLUser", spec: { cluster: "shop" } },
+  apiVersion: "porpoise.dev/v1",
+  kind: "MySQLUser",
+  spec: { cluster: "shop" },
   metadata: { name: "api", namespace: "retail", resourceVersion },
 });
 

@@ -20,7 +20,9 @@ let authority: KeyPair;
 let day: number;
 
 const user = (name: string, clientCertificate = true): User => ({
-  ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLUser", metadata: { name, namespace: "retail", uid: name } },
+  apiVersion: "porpoise.dev/v1",
+  kind: "MySQLUser",
+  metadata: { name, namespace: "retail", uid: name },
   spec: { cluster: "shop", clientCertificate },
 });
 const encoded = (values: Record<string, string>): Record<string, string> =>
@@ -43,8 +45,11 @@ beforeEach(async () => {
 const prepare = (of = user("api")): ReturnType<typeof prepareCertificate> =>
   prepareCertificate(
     {
-      ...{ kube, now: new Date(START_MS + day * DAY_MS), authority: authority.certificate },
-      ...{ tls: { duration: "90d", renewBefore: "30d" }, isThere: kube.find(CLIENT) !== undefined },
+      kube,
+      now: new Date(START_MS + day * DAY_MS),
+      authority: authority.certificate,
+      tls: { duration: "90d", renewBefore: "30d" },
+      isThere: kube.find(CLIENT) !== undefined,
     },
     of,
   );

@@ -40,8 +40,12 @@ export function connectionValues({
   const uri = `mysql://${login}@${host}:${port}/${path}`;
   return {
     // These two keys come from the Service Binding specification.
-    ...{ type: "mysql", provider: "porpoise" },
-    ...{ username, password, host, port: String(port) },
+    type: "mysql",
+    provider: "porpoise",
+    username,
+    password,
+    host,
+    port: String(port),
     "replicas-host": replicas,
     ...(database !== undefined && { database }),
     uri: `${uri}${needsTls ? `?${NODE_TLS}` : ""}`,

@@ -38,7 +38,8 @@ const wantedGrant = ({
   preset,
   grantOption = false,
 }: NonNullable<User["spec"]["grants"]>[number]): WantedGrant => ({
-  ...{ scope, grantOption },
+  scope,
+  grantOption,
   ...(privileges && { privileges }),
   ...(preset && { preset }),
 });
@@ -68,7 +69,9 @@ export function documentOf(
   const byOwner = (a: { readonly owner: string }, b: { readonly owner: string }): number =>
     a.owner < b.owner ? -1 : 1;
   const content = {
-    ...{ clusterId, users: [...users].sort(byOwner), databases: [...databases].sort(byOwner) },
+    clusterId,
+    users: [...users].sort(byOwner),
+    databases: [...databases].sort(byOwner),
     ...more,
   };
   const revision = createHash("sha256").update(JSON.stringify(content)).digest("hex").slice(0, 32);

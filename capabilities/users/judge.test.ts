@@ -14,7 +14,8 @@ const rules: DeclaredRules = { user: taken, database: taken };
 
 const user = (name: string, { second = 0, phase }: { second?: number; phase?: string } = {}): Declared =>
   ({
-    ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLUser" },
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLUser",
     metadata: { name, namespace: "retail", creationTimestamp: `2026-11-21T00:00:0${second}Z` },
     spec: { cluster: "shop", name: "api" },
     ...(phase !== undefined && { status: { phase } }),

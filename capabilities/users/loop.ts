@@ -111,7 +111,9 @@ export class DeclaredObjects {
     trim: withOwnWords,
   }));
   readonly secrets: Query = {
-    ...{ apiVersion: "v1", kind: "Secret", labelled: [LABEL.user] },
+    apiVersion: "v1",
+    kind: "Secret",
+    labelled: [LABEL.user],
     metadataOnly: true,
     trim: labelledOnly,
   };
@@ -177,7 +179,10 @@ export class DeclaredObjects {
     if (cluster === undefined && objects.length === 0) return void this.asked.delete(key);
     const moment = { objects, cluster, place, now: ports.now() };
     const own: LookPorts = {
-      ...{ kube: ports.kube, agents: ports.agents, rules: ports.rules, ...(ports.log && { log: ports.log }) },
+      kube: ports.kube,
+      agents: ports.agents,
+      rules: ports.rules,
+      ...(ports.log && { log: ports.log }),
       prepare: (user: User, place: ClusterAccess) => this.prepare({ user, place, cluster }),
       isPrepared: (user: User, place: ClusterAccess) =>
         this.remembered({ user, place, cluster }) !== undefined,
@@ -286,13 +291,19 @@ export class DeclaredObjects {
     const versions = this.versionsOf(user);
     const isNew = user.status?.secret === undefined && versions.get(connectionSecret(user)) === "";
     const around = {
-      ...{ kube, now: now(), authority: place.authority, host: place.host, port: place.port },
+      kube,
+      now: now(),
+      authority: place.authority,
+      host: place.host,
+      port: place.port,
       cluster: {
         name: user.spec.cluster,
         namespace: clusterNamespaceOf(user),
         domain: settings.clusterDomain,
       },
-      ...{ passwords, tls, overlapMs: overlapMsOf(passwords) },
+      passwords,
+      tls,
+      overlapMs: overlapMsOf(passwords),
       inMysql: this.knownInMysql(user),
       hasCertificate: versions.get(clientSecret(user)) !== "",
       ...this.formerOf(user),

@@ -12,7 +12,11 @@ test("batches changes by pausing for five times the duration of a reconcile", as
   const [kube, agents] = [new FakeKube(), new FakeAgents()];
   let looks = 0;
   const declared = new DeclaredObjects({
-    ...{ kube, agents, settings, rules: { user: () => [], database: () => [] }, now: () => new Date() },
+    kube,
+    agents,
+    settings,
+    rules: { user: () => [], database: () => [] },
+    now: () => new Date(),
     readCluster: async () => {
       looks += 1;
       await sleep(LOOK_MS);
@@ -23,7 +27,9 @@ test("batches changes by pausing for five times the duration of a reconcile", as
   for (let at = 0; at < COUNT; at += 1) {
     const metadata = { name: `d${at}`, namespace: "retail", uid: `u${at}`, generation: 1, finalizers: [] };
     const object = {
-      ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLDatabase", metadata },
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLDatabase",
+      metadata,
       spec: { cluster: "shop" },
     };
     kube.put(object);

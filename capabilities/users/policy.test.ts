@@ -4,7 +4,9 @@ import { policyOf } from "./policy";
 
 test("converts policy durations to days, and an empty policy to undefined", () => {
   expect(policyOf({ policy: { minLength: 12, lifetime: "180d", lockTime: "2d" } })).toEqual({
-    ...{ minLength: 12, lifetimeDays: 180, lockDays: 2 },
+    minLength: 12,
+    lifetimeDays: 180,
+    lockDays: 2,
   });
   expect([policyOf({ policy: {} }), policyOf(undefined)]).toEqual([undefined, undefined]);
 });

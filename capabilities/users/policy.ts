@@ -18,8 +18,12 @@ const daysOf = (text: string | undefined): number | undefined =>
 export function policyOf(passwords: Passwords): PasswordPolicy | undefined {
   const { minLength, history, reuse, lifetime, failedLogins, lockTime } = passwords?.policy ?? {};
   const all = {
-    ...{ minLength, history, reuseDays: daysOf(reuse), lifetimeDays: daysOf(lifetime) },
-    ...{ failedLogins, lockDays: daysOf(lockTime) },
+    minLength,
+    history,
+    reuseDays: daysOf(reuse),
+    lifetimeDays: daysOf(lifetime),
+    failedLogins,
+    lockDays: daysOf(lockTime),
   };
   const asked = Object.entries(all).filter(([, value]) => value !== undefined);
   return asked.length === 0 ? undefined : (Object.fromEntries(asked) as PasswordPolicy);

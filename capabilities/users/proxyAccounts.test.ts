@@ -11,7 +11,9 @@ const record = (...passwords: readonly string[]): Pick<Login, "record"> => ({
   record: { hashes: passwords.map(passwordHash), changedAt: new Date(NOW).toISOString() },
 });
 const login = (passwords: readonly string[], more: Partial<Login> = {}): Login => ({
-  ...{ name: "api", passwords, needsTls: false },
+  name: "api",
+  passwords,
+  needsTls: false,
   ...more,
 });
 const passwordsOf = (accounts: ReturnType<typeof accountsFor>): unknown => accounts[0]?.passwords;
@@ -32,7 +34,9 @@ test("proxies keep a manually replaced password until all members have the new o
 });
 
 const secret = (name: string, data: Readonly<Record<string, string>>): Secret => ({
-  ...{ apiVersion: "v1", kind: "Secret", metadata: { name, namespace: "retail" } },
+  apiVersion: "v1",
+  kind: "Secret",
+  metadata: { name, namespace: "retail" },
   data: Object.fromEntries(
     Object.entries(data).map(([key, value]) => [key, Buffer.from(value).toString("base64")]),
   ),

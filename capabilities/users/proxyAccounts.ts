@@ -141,7 +141,9 @@ function secretOf(cluster: MySQLCluster, text: string): Secret {
     apiVersion: "v1",
     kind: "Secret",
     metadata: {
-      ...{ name: names.proxy(name), namespace, labels: clusterLabels(name, "proxy") },
+      name: names.proxy(name),
+      namespace,
+      labels: clusterLabels(name, "proxy"),
       ownerReferences: [ownerOf(cluster)],
     },
     type: "Opaque",

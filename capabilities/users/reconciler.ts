@@ -145,7 +145,10 @@ function placeOf(context: Context, host: string): ClusterAccess {
     one.member === undefined || one.kind === "witness" ? [] : (addressOf(context, one) ?? []),
   );
   return {
-    ...{ authority, host, port, members },
+    authority,
+    host,
+    port,
+    members,
     leader: { name: writer.name, leadership: leadershipOf(writer), address, credentials, clusterId },
   };
 }

@@ -102,7 +102,9 @@ async function takeStep(
   const { password, next, record } = rotate(
     { password: had, record: known, next: valueOf(secret, NEXT) || undefined },
     {
-      ...{ now, overlapMs, makePassword: passwordMaker(cluster.spec.passwords) },
+      now,
+      overlapMs,
+      makePassword: passwordMaker(cluster.spec.passwords),
       // A password with a line break has two forms, which use both slots in MySQL.
       isDue: had.trim() === had && now.getTime() >= Date.parse(known.changedAt) + everyMs,
       isKnown: isInMysql(known.hashes[1] ?? ""),

@@ -123,7 +123,9 @@ async function bringUpToDate(around: Surroundings, target: Target, given?: strin
   const overlapMs = overlapOf(around, user, found.record);
   const dueMs = given === undefined ? dueOf(user, found.record, passwords) : undefined;
   const { password, next, record } = rotate(found, {
-    ...{ now, overlapMs, makePassword },
+    now,
+    overlapMs,
+    makePassword,
     isDue: dueMs !== undefined && now.getTime() >= dueMs,
     isKnown: around.inMysql.has(found.record.hashes[1] ?? ""),
   });

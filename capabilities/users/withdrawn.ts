@@ -38,7 +38,10 @@ export const isLeftBehind = (object: Declared): object is User =>
   isUser(object) && !stays(object) && (object.status?.hosts ?? []).length > 0;
 
 const systemSecret = (namespace: string, cluster: string): Ref => ({
-  ...{ apiVersion: "v1", kind: "Secret", namespace, name: names.systemSecret(cluster) },
+  apiVersion: "v1",
+  kind: "Secret",
+  namespace,
+  name: names.systemSecret(cluster),
 });
 
 /**
@@ -102,8 +105,16 @@ export function withdrawnUsers(
 }
 
 const toDrop = ({ owner, name }: Withdrawn): WantedUser => ({
-  ...{ owner, name, present: false, adopt: false, hosts: ["%"], hashes: [], require: "none" },
-  ...{ grants: [], roles: [], locked: false },
+  owner,
+  name,
+  present: false,
+  adopt: false,
+  hosts: ["%"],
+  hashes: [],
+  require: "none",
+  grants: [],
+  roles: [],
+  locked: false,
   limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
 });
 

@@ -8,9 +8,17 @@ const FOLDER = join(__dirname, "page");
 
 export async function bundledPage(): Promise<PageFiles> {
   const { outputFiles } = await build({
-    ...{ entryPoints: [join(FOLDER, "main.tsx"), join(FOLDER, "style.css")], outdir: "page", write: false },
-    ...{ bundle: true, minify: true, format: "esm", target: "es2022", legalComments: "none" },
-    ...{ jsx: "automatic", jsxImportSource: "preact", logLevel: "warning" },
+    entryPoints: [join(FOLDER, "main.tsx"), join(FOLDER, "style.css")],
+    outdir: "page",
+    write: false,
+    bundle: true,
+    minify: true,
+    format: "esm",
+    target: "es2022",
+    legalComments: "none",
+    jsx: "automatic",
+    jsxImportSource: "preact",
+    logLevel: "warning",
   });
   const texts = new Map(outputFiles.map(({ path, text }) => [path.replace(/.*\./, ""), text]));
   return {

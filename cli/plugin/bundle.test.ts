@@ -8,8 +8,15 @@ const MOST_BYTES = 2_000_000;
 
 test("the plugin bundle is one file under 2 MB and excludes the controller, the agent and Pepr", async () => {
   const { outputFiles, metafile } = await build({
-    ...{ entryPoints: ["cli/plugin/main.ts"], bundle: true, minify: true, write: false, metafile: true },
-    ...{ platform: "node", target: "node20", logLevel: "error", plugins: [loginsAlone] },
+    entryPoints: ["cli/plugin/main.ts"],
+    bundle: true,
+    minify: true,
+    write: false,
+    metafile: true,
+    platform: "node",
+    target: "node20",
+    logLevel: "error",
+    plugins: [loginsAlone],
     define: await pageDefinition(),
   });
   expect(outputFiles.map(({ contents }) => contents.length < MOST_BYTES)).toEqual([true]);

@@ -12,7 +12,10 @@ import { PORPOISE, verbsOf } from "./verbs";
 
 const manifestsFor = (options: InstallOptions): Manifest[] =>
   installManifests({
-    ...{ generated: generatedSample(), crds: [], revision: "", options },
+    generated: generatedSample(),
+    crds: [],
+    revision: "",
+    options,
     rbac: { rbac: [], rbacAdmission: [] },
   });
 

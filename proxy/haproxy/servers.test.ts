@@ -8,7 +8,7 @@ const told = (found: readonly Server[], write: readonly Place[], read: readonly 
   commandsFor({ found, wanted: { write, read }, config });
 const server = (path: string, state: Server["state"], ip?: string): Server => {
   const [group, name = ""] = path.split("/");
-  return { group: group as Server["group"], name, state, ...{ ip: place(name, ip).ip } };
+  return { group: group as Server["group"], name, state, ip: place(name, ip).ip };
 };
 
 test("adds all servers to a freshly started HAProxy", () => {

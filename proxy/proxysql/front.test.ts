@@ -18,9 +18,17 @@ const users = (): unknown[] => proxysql.runtime.USERS.map(({ password }) => pass
 const writers = (): unknown[] =>
   proxysql.runtime.SERVERS.filter(({ hostgroup_id }) => hostgroup_id === 0).map(({ hostname }) => hostname);
 const config = (): ProxysqlGuide => ({
-  ...{ proxy: "proxysql", clusterId: "a", hosts: [], healthPort: 8080, mysqlPort: 3306 },
-  ...{ run: folder, accounts: folder, tls: folder, listen: { port: 0 } },
-  ...{ variables: ["default_query_timeout"], maxConnections: 100 },
+  proxy: "proxysql",
+  clusterId: "a",
+  hosts: [],
+  healthPort: 8080,
+  mysqlPort: 3306,
+  run: folder,
+  accounts: folder,
+  tls: folder,
+  listen: { port: 0 },
+  variables: ["default_query_timeout"],
+  maxConnections: 100,
 });
 
 beforeEach(() => {

@@ -45,15 +45,18 @@ function installation(): object[] {
   );
   return [
     {
-      ...{ apiVersion: OPERATOR, kind: "PodMonitor", metadata },
+      apiVersion: OPERATOR,
+      kind: "PodMonitor",
+      metadata,
       spec: {
         selector: { matchExpressions: [apps] },
         podMetricsEndpoints: [{ port: "metrics", honorLabels: true }],
       },
     },
-    { ...{ apiVersion: OPERATOR, kind: "PrometheusRule", metadata }, spec: { groups: installationGroups() } },
+    { apiVersion: OPERATOR, kind: "PrometheusRule", metadata, spec: { groups: installationGroups() } },
     {
-      ...{ apiVersion: "v1", kind: "ConfigMap" },
+      apiVersion: "v1",
+      kind: "ConfigMap",
       metadata: { ...metadata, name: "porpoise-dashboards", labels: FOUND_BY },
       data,
     },

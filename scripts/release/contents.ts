@@ -29,7 +29,9 @@ const idOf = (text: string): string =>
 export function contentsOf(version: string, created: Date, parts: readonly ReleasePart[]): string {
   const all = new Map(parts.flatMap(({ ingredients }) => ingredients.map((one) => [purl(one), one])));
   const related = (from: string, relationshipType: string, to: string) => ({
-    ...{ spdxElementId: from, relationshipType, relatedSpdxElement: to },
+    spdxElementId: from,
+    relationshipType,
+    relatedSpdxElement: to,
   });
   const listed = {
     packages: [
@@ -48,8 +50,11 @@ export function contentsOf(version: string, created: Date, parts: readonly Relea
   };
   const digest = createHash("sha256").update(JSON.stringify(listed)).digest("hex");
   const document = {
-    ...{ spdxVersion: "SPDX-2.3", dataLicense: "CC0-1.0", SPDXID: "SPDXRef-DOCUMENT" },
-    ...{ name: `porpoise-${version}`, documentNamespace: `urn:porpoise:${version}:${digest}` },
+    spdxVersion: "SPDX-2.3",
+    dataLicense: "CC0-1.0",
+    SPDXID: "SPDXRef-DOCUMENT",
+    name: `porpoise-${version}`,
+    documentNamespace: `urn:porpoise:${version}:${digest}`,
     creationInfo: {
       created: created.toISOString().replace(/\.\d+/, ""),
       creators: ["Tool: porpoise-make-release"],
@@ -60,7 +65,11 @@ export function contentsOf(version: string, created: Date, parts: readonly Relea
 }
 
 const described = (name: string, versionInfo: string, id = name) => ({
-  ...{ SPDXID: idOf(id), name, versionInfo, downloadLocation: "NOASSERTION", filesAnalyzed: false },
+  SPDXID: idOf(id),
+  name,
+  versionInfo,
+  downloadLocation: "NOASSERTION",
+  filesAnalyzed: false,
 });
 
 /** Parses file names such as `libc6_2.36-9_amd64.deb`. `%3a` is the colon after an epoch. */

@@ -51,7 +51,11 @@ async function main(): Promise<void> {
   let cluster: Cluster | undefined;
   try {
     cluster = await Cluster.start({
-      ...{ net: 59, members: 1, image, node, intentLimitMs: LIMIT_MS },
+      net: 59,
+      members: 1,
+      image,
+      node,
+      intentLimitMs: LIMIT_MS,
       timing: { heartbeatMs: 1_000, electionTimeoutMs: 15_000 },
       env: { PORPOISE_PEER_TIMEOUT_MS: "30000", PORPOISE_WATCHDOG_GRACE_MS: "600000" },
     });

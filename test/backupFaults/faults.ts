@@ -76,14 +76,16 @@ export const FAULTS = {
     },
   },
   "source-killed": {
-    ...{ works: COPIES, hitsCluster: true },
+    works: COPIES,
+    hitsCluster: true,
     inject({ source }) {
       source.signal("mysqld", "SIGKILL");
       return nothing;
     },
   },
   "source-agent-killed": {
-    ...{ works: COPIES, hitsCluster: true },
+    works: COPIES,
+    hitsCluster: true,
     inject({ source }) {
       source.signal("agent", "SIGKILL");
       return nothing;
@@ -91,7 +93,8 @@ export const FAULTS = {
   },
   "source-pod-killed": { works: COPIES, hitsCluster: true, inject: ({ source }) => killPod(source) },
   "source-cut-off": {
-    ...{ works: COPIES, hitsCluster: true },
+    works: COPIES,
+    hitsCluster: true,
     async inject({ source }) {
       await unplug(source.cable);
       return () => plug(source.cable);
@@ -113,7 +116,8 @@ export const FAULTS = {
   },
   /** A freshly cloned member, which has no older binary logs, becomes the primary. */
   "copied-member-leads": {
-    ...{ works: ["archive"], hitsCluster: true },
+    works: ["archive"],
+    hitsCluster: true,
     inject: ({ lab }) => lab.copiedMemberLeads(),
   },
   "link-cut": {
@@ -143,7 +147,8 @@ export const FAULTS = {
     },
   },
   "wrong-key": {
-    ...{ isEarly: true, mayStay: true },
+    isEarly: true,
+    mayStay: true,
     inject({ lab, pod, random }) {
       writeFileSync(lab.key.file, random() < 0.5 ? lab.key.text.slice(1) : "swordfish");
       // The archiver reads the key only at startup.

@@ -101,17 +101,25 @@ export class Lab {
     const { program, shimLibrary } = shared;
     const pod = (name: string, ordinal: number, megabytes: number): Promise<Pod> =>
       Pod.create({
-        ...{ cable: cableOf(number, ordinal), directory: join(directory, name) },
-        ...{ megabytes, shimLibrary, program },
+        cable: cableOf(number, ordinal),
+        directory: join(directory, name),
+        megabytes,
+        shimLibrary,
+        program,
       });
     const job = await pod("job", JOB, 1_500);
     const archivePod = await pod("archive", ARCHIVE, 200);
     const source = { host: CLIENTS, port: service.port };
     const archive = new ArchivePod(archivePod, {
-      ...{ store: store.config, key: join(directory, "key"), clusterId: cluster.intent.clusterId, source },
+      store: store.config,
+      key: join(directory, "key"),
+      clusterId: cluster.intent.clusterId,
+      source,
       members: cluster.members.map(({ host }) => ({ host, port: PORTS.mysql })),
       ...accessTo(directory),
-      ...{ scratch: archivePod.disk.path, intervalMs: INTERVAL_MS, keepMs: KEEP_MS },
+      scratch: archivePod.disk.path,
+      intervalMs: INTERVAL_MS,
+      keepMs: KEEP_MS,
     });
     const writers = new Writers(cluster, random(number + 1));
     const mysqld = await programFor(shared, directory);
@@ -134,10 +142,17 @@ export class Lab {
     const scratch = join(job.disk.path, "scratch");
     mkdirSync(scratch, { recursive: true });
     return {
-      ...{ store: store.config, key: key.file, clusterId, cluster: cluster.name, namespace: "test" },
-      ...{ backup: `backup-${uid}`, path: backupPath(clusterId, new Date(), uid), scratch },
+      store: store.config,
+      key: key.file,
+      clusterId,
+      cluster: cluster.name,
+      namespace: "test",
+      backup: `backup-${uid}`,
+      path: backupPath(clusterId, new Date(), uid),
+      scratch,
       source: { instance: name, host, port: PORTS.mysql, serves: "replica" },
-      ...{ ...accessTo(cluster.directory), mysqld: mysqld.command },
+      ...accessTo(cluster.directory),
+      mysqld: mysqld.command,
     };
   }
 

@@ -39,8 +39,13 @@ function settingsOf(lane: number): LaneSettings {
   const fault = process.env["FAULT"] ? choice<FaultName>("FAULT", "program-killed", FAULTS) : undefined;
   const store = process.env["STORE"] ? choice<StoreKind>("STORE", "s3", STORES) : undefined;
   return {
-    ...{ seed: setting("SEED", 1), from: setting("FROM", 1), to: setting("N", 20) },
-    ...{ lane, lanes: setting("LANES", 2), ...(fault && { only: fault }), ...(store && { store }) },
+    seed: setting("SEED", 1),
+    from: setting("FROM", 1),
+    to: setting("N", 20),
+    lane,
+    lanes: setting("LANES", 2),
+    ...(fault && { only: fault }),
+    ...(store && { store }),
     records: join(OUT, `${name}.jsonl`),
     failure: join(OUT, `${name}-failure`),
   };
@@ -77,8 +82,13 @@ async function runOne(directory: string, settings: LaneSettings): Promise<void> 
     await bundleOne(ROOT, source, join(directory, `${name}.js`));
   const electionTimeoutMs = setting("ELECTION_MS", 4_000);
   const shared: LabSettings = {
-    ...{ directory, bundles: directory, node: NODE, shimLibrary: await buildShim(directory) },
-    ...{ dataMegabytes: 1_000, disk: "memory", electionTimeoutMs },
+    directory,
+    bundles: directory,
+    node: NODE,
+    shimLibrary: await buildShim(directory),
+    dataMegabytes: 1_000,
+    disk: "memory",
+    electionTimeoutMs,
     // On a busy machine, agents stall for seconds. That alone must not cause a failover.
     heartbeatMs: Math.round(electionTimeoutMs / 8),
     env: { [LOCAL_ENV.peerTimeoutMs]: String(electionTimeoutMs / 2) },

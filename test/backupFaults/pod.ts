@@ -48,7 +48,8 @@ export class Pod {
     const namespaces = ["unshare", "--pid", "--fork", "--kill-child=SIGKILL", "--mount", "--mount-proc"];
     const leading = ["nsenter", `--net=/run/netns/${this.cable.netns}`, ...namespaces];
     const job = startJob(directory, command, config, {
-      ...{ leading, program },
+      leading,
+      program,
       env: { ...NO_CLOUD, ...this.shim.env },
     });
     this.jobs.push(job);

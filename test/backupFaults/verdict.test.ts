@@ -7,7 +7,11 @@ import { judgeAfter, judgeReason, judgeRows, judgeUntil, type Written } from "./
 
 const UUID = "aaaaaaaa-0000-4000-8000-000000000001";
 const row = (seq: number): Written => ({
-  ...{ writer: 1, seq, sentAt: 10 * seq, ackedAt: 10 * seq + 5, gtid: `${UUID}:${seq}` },
+  writer: 1,
+  seq,
+  sentAt: 10 * seq,
+  ackedAt: 10 * seq + 5,
+  gtid: `${UUID}:${seq}`,
 });
 const written: readonly Written[] = [row(1), row(2), row(3), { writer: 1, seq: 4, sentAt: 40 }];
 const restored = (gtids: string, rows: readonly number[], total = rows.length) => ({

@@ -19,8 +19,16 @@ const DAY = 86_400_000;
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 
 const cost = (text: string, figures: Partial<StatementCost>): StatementCost => ({
-  ...{ digest: text, database: "shop", text, count: 1, seconds: 1, longestSeconds: 1 },
-  ...{ rowsExamined: 0, rowsSent: 0, errors: 0, ...figures },
+  digest: text,
+  database: "shop",
+  text,
+  count: 1,
+  seconds: 1,
+  longestSeconds: 1,
+  rowsExamined: 0,
+  rowsSent: 0,
+  errors: 0,
+  ...figures,
 });
 const STATEMENTS = [
   cost("SELECT * FROM `orders` WHERE `customer` = ?", { count: 12_310, seconds: 1_204, rowsExamined: 5e9 }),
@@ -135,7 +143,9 @@ const STEPS = [
 const STORE = { name: "main", secretName: "shop-backups", s3: { bucket: "shop-mysql", region: "eu-west-1" } };
 
 const STANDARD = {
-  ...{ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", allowVolumeExpansion: true },
+  apiVersion: "storage.k8s.io/v1",
+  kind: "StorageClass",
+  allowVolumeExpansion: true,
   metadata: { name: "standard", annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
 } as KubeObject;
 
@@ -149,17 +159,22 @@ function nightly(ms: number): KubeObject {
   const at = (hour: string): string => `${new Date(ms).toISOString().slice(0, 10)}T${hour}Z`;
   const name = `nightly-${at("").slice(0, 10).replaceAll("-", "")}`;
   return {
-    ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackup" },
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLBackup",
     metadata: { name, namespace: "retail", creationTimestamp: at("02:30:00") },
     spec: { cluster: "shop" },
     status: {
-      ...{ phase: "Succeeded", size: "1.2Gi", startTime: at("02:30:01"), endTime: at("02:31:10") },
+      phase: "Succeeded",
+      size: "1.2Gi",
+      startTime: at("02:30:01"),
+      endTime: at("02:31:10"),
     },
   } as KubeObject;
 }
 
 const switchover = {
-  ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLOperation" },
+  apiVersion: "porpoise.dev/v1",
+  kind: "MySQLOperation",
   metadata: { name: "shop-switchover", namespace: "retail", creationTimestamp: "2026-11-18T09:12:00Z" },
   spec: { cluster: "shop", type: "switchover", switchover: { to: "shop-0" } },
   status: {

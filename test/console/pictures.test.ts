@@ -50,8 +50,11 @@ const PICTURES: readonly Picture[] = [
     text: "Commit latency",
   },
   {
-    ...{ name: "restore", route: `${SHOP}/restore?at=2026-11-20T09:41:00Z`, text: "is restored from backup" },
-    ...{ look: { width: 1100, colorScheme: "light" }, height: 860 },
+    name: "restore",
+    route: `${SHOP}/restore?at=2026-11-20T09:41:00Z`,
+    text: "is restored from backup",
+    look: { width: 1100, colorScheme: "light" },
+    height: 860,
   },
   {
     name: "phone",

@@ -30,12 +30,18 @@ export async function visit(browser: Browser, look: Look, company = new Company(
   company.warned = warnings.heard;
   const connection = { api: company, namespace: "retail", context: "test", contexts: ["test"] };
   const serving = await openRoom({
-    ...{ connection, warnings, only: undefined, nowMs: company.nowMs },
+    connection,
+    warnings,
+    only: undefined,
+    nowMs: company.nowMs,
     statements: async () => company.statements(),
   });
   const context = await browser.newContext({
-    ...{ viewport: { width: look.width, height: 800 }, colorScheme: look.colorScheme },
-    ...{ locale: "en-GB", timezoneId: "UTC", reducedMotion: "reduce" },
+    viewport: { width: look.width, height: 800 },
+    colorScheme: look.colorScheme,
+    locale: "en-GB",
+    timezoneId: "UTC",
+    reducedMotion: "reduce",
   });
   const page = await context.newPage();
   page.setDefaultTimeout(PATIENCE_MS);
@@ -49,7 +55,9 @@ export async function visit(browser: Browser, look: Look, company = new Company(
   await page.goto(serving.opening);
   const root = page.url();
   return {
-    ...{ company, page, complaints },
+    company,
+    page,
+    complaints,
     go: async (route) => void (await page.goto(`${root}#/${route}`)),
     end: async () => {
       await context.close();

@@ -35,8 +35,10 @@ export const countOf = async (ref: ClusterRef, table: string): Promise<number> =
   Number((await query(ref, `SELECT COUNT(*) found FROM ${table}`))[0]?.["found"]);
 
 const refOf = (name: string) => ({
-  ...{ apiVersion: API_VERSION, kind: "MySQLBackup" },
-  ...{ name, namespace: NAMESPACE },
+  apiVersion: API_VERSION,
+  kind: "MySQLBackup",
+  name,
+  namespace: NAMESPACE,
 });
 
 export async function makeClaim(name: string): Promise<void> {

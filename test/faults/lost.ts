@@ -12,7 +12,8 @@ export interface Losses {
 /** Removes the IDs that are missing on the primary, whose snapshot comes first. Pure. */
 export function withoutLost([primary]: readonly DataCopy[], acknowledged: readonly Acknowledged[]): Losses {
   const rest = acknowledged.map(({ incident, writer, seqs }) => ({
-    ...{ incident, writer },
+    incident,
+    writer,
     seqs: seqs.filter((seq) => primary?.ids.has(`${incident}/${writer}/${seq}`)),
   }));
   const count = (list: readonly Acknowledged[]): number =>

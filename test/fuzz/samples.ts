@@ -57,8 +57,18 @@ export const STREAMS = BINARY_LOGS.map((log) => {
 
 const parts = [{ name: "data.0000.tar.zst", bytes: 12, sha256: SHA, iv: "b".repeat(32) }];
 const backup = {
-  ...{ clusterId: K, cluster: "shop", namespace: "retail", backup: "nightly", gtids: `${UUID}:1-9` },
-  ...{ version: "9.7.4", source: "shop-1", begunAt: AT, endedAt: AT, dataBytes: 100, storedBytes: 12, parts },
+  clusterId: K,
+  cluster: "shop",
+  namespace: "retail",
+  backup: "nightly",
+  gtids: `${UUID}:1-9`,
+  version: "9.7.4",
+  source: "shop-1",
+  begunAt: AT,
+  endedAt: AT,
+  dataBytes: 100,
+  storedBytes: 12,
+  parts,
   options: { lower_case_table_names: "0", innodb_page_size: "16384" },
 };
 export const MANIFESTS = [
@@ -68,13 +78,11 @@ export const MANIFESTS = [
 const sql = "databases/shop.0000.sql.zst";
 export const DUMPS = [
   json({
-    ...{
-      format: 2,
-      ...backup,
-      parts: [{ ...parts[0], name: sql }],
-      administrators: ["root@%"],
-      lostDefiners: [],
-    },
+    format: 2,
+    ...backup,
+    parts: [{ ...parts[0], name: sql }],
+    administrators: ["root@%"],
+    lostDefiners: [],
     files: [{ holds: "database", database: "shop", parts: [sql] }],
   }),
 ];
@@ -83,8 +91,17 @@ const SEAL = {
   path: "a/log/b.json",
 };
 const PIECE = {
-  ...{ format: 1, number: 7, data: "0000000007.binlog.zst", bytes: 12, sha256: SHA, serverUuid: UUID },
-  ...{ before: `${UUID}:1-9`, gtids: `${UUID}:10-12`, version: "9.7.4", firstCommit: AT, lastCommit: AT },
+  format: 1,
+  number: 7,
+  data: "0000000007.binlog.zst",
+  bytes: 12,
+  sha256: SHA,
+  serverUuid: UUID,
+  before: `${UUID}:1-9`,
+  gtids: `${UUID}:10-12`,
+  version: "9.7.4",
+  firstCommit: AT,
+  lastCommit: AT,
 };
 export const PIECES = [json(PIECE), json({ ...PIECE, ...SEAL })];
 const MARK = { format: 1, at: AT, gtids: `${UUID}:1-12`, number: 7 };
@@ -94,12 +111,20 @@ export const STATES = [file("agent/store/testdata/state-format1.json")];
 export const INTENTS = [file("agent/http/testdata/intent-format1.json")];
 export const ACCOUNTS = [
   json({
-    ...{ clusterId: K, revision: "r" },
+    clusterId: K,
+    revision: "r",
     databases: [{ owner: "retail/shop", name: "shop", present: true, adopt: false, readOnly: false }],
     users: [
       {
-        ...{ owner: "retail/api", name: "api", hosts: ["%"], present: true, adopt: false, require: "ssl" },
-        ...{ hashes: [`$A$005$${"x".repeat(63)}`], roles: [], locked: false },
+        owner: "retail/api",
+        name: "api",
+        hosts: ["%"],
+        present: true,
+        adopt: false,
+        require: "ssl",
+        hashes: [`$A$005$${"x".repeat(63)}`],
+        roles: [],
+        locked: false,
         grants: [{ scope: "shop.*", preset: "readWrite" }],
         limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
       },
@@ -108,15 +133,17 @@ export const ACCOUNTS = [
 ];
 export const STATUSES = [
   json({
-    ...{
-      name: "shop-0",
-      memberId: "shop-0.1",
-      agentVersion: "0.1.0",
-      generation: 1,
-      role: "replica",
-      term: 1,
-    },
-    ...{ ready: true, phase: "following", mysqld: "running", errant: "", executed: `${UUID}:1-9` },
+    name: "shop-0",
+    memberId: "shop-0.1",
+    agentVersion: "0.1.0",
+    generation: 1,
+    role: "replica",
+    term: 1,
+    ready: true,
+    phase: "following",
+    mysqld: "running",
+    errant: "",
+    executed: `${UUID}:1-9`,
     configuration: { term: 1, version: 2, voters: ["shop-0.1"], witnesses: [], k: 1 },
     lastFailover: { at: AT, term: 1, to: "shop-0", reason: "bootstrap", phasesMs: { voting: 90 } },
     options: { refused: { max_connections: "no" } },
@@ -124,7 +151,9 @@ export const STATUSES = [
 ];
 export const REPORTS = [
   json({
-    ...{ revision: "r", isComplete: true, databases: [{ owner: "retail/shop", state: "absent" }] },
+    revision: "r",
+    isComplete: true,
+    databases: [{ owner: "retail/shop", state: "absent" }],
     users: [{ owner: "retail/api", state: "refused", why: "MySQL says no", hosts: ["%"] }],
   }),
 ];
@@ -137,17 +166,16 @@ export const MESSAGES = [
   json(heartbeat()),
   ...("message" in beat ? [json(beat.message)] : []),
   json({
-    ...{
-      type: "vote",
-      from: "x-1.b",
-      clusterId: K,
-      term: 8,
-      configTerm: 7,
-      configVersion: 1,
-      won: 1,
-      transfer: 0,
-    },
-    ...{ cause: "leader-silent", standing: { lastTerm: 7, received: `${K}:1-7` } },
+    type: "vote",
+    from: "x-1.b",
+    clusterId: K,
+    term: 8,
+    configTerm: 7,
+    configVersion: 1,
+    won: 1,
+    transfer: 0,
+    cause: "leader-silent",
+    standing: { lastTerm: 7, received: `${K}:1-7` },
   }),
   json({ type: "markerReply", from: "x-1.b", clusterId: K, term: 7, marker: `${K}:8`, asked: 10 }),
 ];
@@ -155,7 +183,13 @@ export const MESSAGES = [
 const hex = (bytes: number): string => "5a".repeat(bytes);
 export const SEALED_KEYRINGS = [
   json({
-    ...{ format: 1, keyId: hex(8), salt: hex(16), iv: hex(12), tag: hex(16), data: hex(200), sha256: SHA },
+    format: 1,
+    keyId: hex(8),
+    salt: hex(16),
+    iv: hex(12),
+    tag: hex(16),
+    data: hex(200),
+    sha256: SHA,
   }),
 ];
 export const KEYRINGS = [

@@ -61,7 +61,9 @@ afterAll(async () => {
 
 const make = (name: string): Promise<KubeObject> =>
   kube.apply({
-    ...{ apiVersion: API_VERSION, kind: "MySQLCluster", spec: {} },
+    apiVersion: API_VERSION,
+    kind: "MySQLCluster",
+    spec: {},
     metadata: { name, namespace: "retail" },
   });
 
@@ -70,8 +72,12 @@ async function serveCertificate(days: number): Promise<void> {
   const { cert, key } = pkiIn(api.directory);
   const authority = { certificate: readFileSync(cert("ca"), "utf8"), key: readFileSync(key("ca"), "utf8") };
   const pair = await issue(authority, {
-    ...{ commonName: "webhooks", dnsNames: ["localhost"], ipAddresses: ["127.0.0.1"], usages: ["server"] },
-    ...{ notBefore: new Date(Date.now() - DAY_MS), notAfter: new Date(Date.now() + days * DAY_MS) },
+    commonName: "webhooks",
+    dnsNames: ["localhost"],
+    ipAddresses: ["127.0.0.1"],
+    usages: ["server"],
+    notBefore: new Date(Date.now() - DAY_MS),
+    notAfter: new Date(Date.now() + days * DAY_MS),
   });
   writeFileSync(key("webhooks"), pair.key);
   writeFileSync(cert("webhooks"), pair.certificate);
@@ -127,8 +133,10 @@ test("PorpoiseNamespaceRefused fires when a namespace's RoleBinding is deleted",
   play("PorpoiseNamespaceRefused", {
     begins: () =>
       kube.delete({
-        ...{ apiVersion: "rbac.authorization.k8s.io/v1", kind: "RoleBinding" },
-        ...{ namespace: "web", name: "pepr-porpoise-watcher" },
+        apiVersion: "rbac.authorization.k8s.io/v1",
+        kind: "RoleBinding",
+        namespace: "web",
+        name: "pepr-porpoise-watcher",
       }),
     async ends() {
       for (const object of accounts(config.pepr, NAMESPACES)) await kube.apply(object);

@@ -29,7 +29,10 @@ export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Pr
   await kube.patch(ours("MySQLCluster", "shop"), { spec: { backup: { stores: STORES } } });
   const template = { expires: "1s" };
   await apply(ours("MySQLBackupSchedule", "first"), {
-    ...{ cluster: "shop", schedule: "0 0 1 1 *", immediate: true, template },
+    cluster: "shop",
+    schedule: "0 0 1 1 *",
+    immediate: true,
+    template,
   });
   await until("the backup to begin", async () => (await jobs(/^first-.*[0-9a-f]{8}$/)).length > 0);
   const [copy] = await jobs(/^first-.*[0-9a-f]{8}$/);
@@ -50,7 +53,9 @@ export async function backUp({ kube, namespace, patienceMs }: BackupCluster): Pr
   await until("the archive to be gone", async () => (await kube.get(archive)) === undefined);
 
   await apply(ours("MySQLCluster", "again"), {
-    ...{ instances: 1, backup: { stores: STORES }, bootstrap: { restore: { store: "main", path: PATH } } },
+    instances: 1,
+    backup: { stores: STORES },
+    bootstrap: { restore: { store: "main", path: PATH } },
   });
   await until("the restore to begin", async () => (await jobs(/^again-restore-/)).length > 0);
   const [restore] = await jobs(/^again-restore-/);
@@ -82,12 +87,17 @@ async function endJob(
   const pod = { apiVersion: "v1", kind: "Pod", namespace, name: `${name}-x` };
   const labels = { "batch.kubernetes.io/job-name": name, "porpoise.dev/cluster": "again" };
   await kube.apply({
-    ...{ apiVersion: "v1", kind: "Pod" },
+    apiVersion: "v1",
+    kind: "Pod",
     metadata: {
-      ...{ name: pod.name, namespace },
+      name: pod.name,
+      namespace,
       labels: {
-        ...{ ...labels, "app.kubernetes.io/name": "mysql", "app.kubernetes.io/instance": "again" },
-        ...{ "app.kubernetes.io/component": "restore", "app.kubernetes.io/managed-by": "porpoise" },
+        ...labels,
+        "app.kubernetes.io/name": "mysql",
+        "app.kubernetes.io/instance": "again",
+        "app.kubernetes.io/component": "restore",
+        "app.kubernetes.io/managed-by": "porpoise",
       },
       ownerReferences: [{ apiVersion: "batch/v1", kind: "Job", name, uid: uid ?? "" }],
     },
@@ -97,7 +107,11 @@ async function endJob(
   const terminated = { exitCode: 0, message };
   const containerStatuses = [
     {
-      ...{ name: "backup", image: "none", imageID: "", ready: false, restartCount: 0 },
+      name: "backup",
+      image: "none",
+      imageID: "",
+      ready: false,
+      restartCount: 0,
       state: { terminated },
     },
   ];

@@ -17,7 +17,9 @@ const REST_MS = 65_000;
 let installation: TestInstallation;
 
 const user = (name: string, spec: object = {}): KubeObject & { readonly spec: object } => ({
-  ...{ apiVersion: API_VERSION, kind: "MySQLUser", metadata: { name, namespace: NAMESPACE } },
+  apiVersion: API_VERSION,
+  kind: "MySQLUser",
+  metadata: { name, namespace: NAMESPACE },
   spec: { cluster: "shop-0", grants: [{ scope: "orders.*", preset: "readWrite" }], ...spec },
 });
 const users = (): Promise<Declared[]> =>
@@ -72,7 +74,10 @@ test(
     );
     console.log(`calls: ${often.map(([what, count]) => `${count} ${what}`).join(", ")}`);
     const secrets = await installation.kube.list<Secret>({
-      ...{ apiVersion: "v1", kind: "Secret", namespace: NAMESPACE, labelled: [LABEL.user] },
+      apiVersion: "v1",
+      kind: "Secret",
+      namespace: NAMESPACE,
+      labelled: [LABEL.user],
     });
     expect(secrets).toHaveLength(COUNT);
     // For each user, admission reads the cluster and the controller writes the Secret and the status. Neither

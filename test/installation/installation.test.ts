@@ -302,7 +302,9 @@ async function commotion(): Promise<void> {
     },
   ];
   const about = (kind: string, spec: object = {}) => ({
-    ...{ apiVersion: "porpoise.dev/v1", kind, metadata },
+    apiVersion: "porpoise.dev/v1",
+    kind,
+    metadata,
     spec: { cluster: "shop", ...spec },
   });
   const ofOurKinds: readonly object[] = [

@@ -56,7 +56,9 @@ async function ann(...line: readonly string[]): Promise<Answer> {
   return run.then(
     ({ stdout, stderr }) => ({ out: stdout, err: stderr, code: 0 }),
     (error: { stdout: string; stderr: string; code: number }) => ({
-      ...{ out: error.stdout, err: error.stderr, code: error.code },
+      out: error.stdout,
+      err: error.stderr,
+      code: error.code,
     }),
   );
 }

@@ -25,7 +25,8 @@ const sets = () => kube.list<StatefulSet>({ apiVersion: "apps/v1", kind: "Statef
 
 /** Includes values that Kubernetes normalises or drops. */
 const pod = {
-  ...{ runtimeClassName: "kata", dnsConfig: { searches: ["corp.example"], options: [{ name: "ndots" }] } },
+  runtimeClassName: "kata",
+  dnsConfig: { searches: ["corp.example"], options: [{ name: "ndots" }] },
   securityContext: { supplementalGroups: [4], sysctls: [] },
   containerSecurityContext: { readOnlyRootFilesystem: false },
   envFrom: [{ configMapRef: { name: "settings", optional: true } }],
@@ -34,13 +35,11 @@ const pod = {
   ],
   sidecars: [
     {
-      ...{
-        name: "shipper",
-        image: "busybox",
-        tty: false,
-        args: null,
-        ports: [{ containerPort: 80, hostPort: 0 }],
-      },
+      name: "shipper",
+      image: "busybox",
+      tty: false,
+      args: null,
+      ports: [{ containerPort: 80, hostPort: 0 }],
       env: [{ name: "EMPTY", value: "" }],
       livenessProbe: { httpGet: { port: 80 }, initialDelaySeconds: 0 },
       resources: { requests: { cpu: "0.25", memory: "1024Mi" } },

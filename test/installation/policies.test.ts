@@ -217,7 +217,8 @@ const slice = (name: string, service: string) => ({
   apiVersion: "discovery.k8s.io/v1",
   kind: "EndpointSlice",
   metadata: { name, namespace, labels: { "kubernetes.io/service-name": service } },
-  ...{ addressType: "IPv4", endpoints: [{ addresses: ["10.0.0.1"] }] },
+  addressType: "IPv4",
+  endpoints: [{ addresses: ["10.0.0.1"] }],
 });
 
 describe("a cluster's service account", () => {
@@ -249,7 +250,9 @@ describe("a cluster's service account", () => {
 describe("custom service accounts for pods", () => {
   const at = ["-n", namespace];
   const named = (name: string, spec: object) => ({
-    ...{ apiVersion: API_VERSION, kind: "MySQLCluster", metadata: { name, namespace } },
+    apiVersion: API_VERSION,
+    kind: "MySQLCluster",
+    metadata: { name, namespace },
     spec,
   });
   const cloud = { pod: { serviceAccountName: "cloud" } };

@@ -51,7 +51,9 @@ const POLICY = {
   },
 };
 const BINDING = {
-  ...{ apiVersion: POLICY.apiVersion, kind: "ValidatingAdmissionPolicyBinding", metadata: POLICY.metadata },
+  apiVersion: POLICY.apiVersion,
+  kind: "ValidatingAdmissionPolicyBinding",
+  metadata: POLICY.metadata,
   spec: { policyName: POLICY.metadata.name, validationActions: ["Deny"] },
 };
 
@@ -106,8 +108,11 @@ async function untilRestricted(): Promise<void> {
   const bind = ["create", "rolebinding", account, `--role=${account}`];
   await kubectl(api.kubeconfig, ["-n", namespace, ...bind, `--serviceaccount=${namespace}:${account}`]);
   const slice = JSON.stringify({
-    ...{ apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", metadata: { name: "probe", namespace } },
-    ...{ addressType: "IPv4", endpoints: [{ addresses: ["10.0.0.1"] }] },
+    apiVersion: "discovery.k8s.io/v1",
+    kind: "EndpointSlice",
+    metadata: { name: "probe", namespace },
+    addressType: "IPv4",
+    endpoints: [{ addresses: ["10.0.0.1"] }],
   });
   const as = `--as=system:serviceaccount:${namespace}:${account}`;
   const refused = () =>
@@ -131,9 +136,12 @@ async function boardOf(account: string): Promise<PublishTarget> {
 }
 
 const request = (service: string, term: number, instances: readonly string[]): PublishRequest => ({
-  ...{ service, term, leader: "shop-0.a" },
+  service,
+  term,
+  leader: "shop-0.a",
   endpoints: instances.map((instance) => ({
-    ...{ instance, pod: `${instance}-0` },
+    instance,
+    pod: `${instance}-0`,
     ip: `10.0.0.${Number(instance.split("-")[1]) + 1}`,
   })),
 });
@@ -156,7 +164,9 @@ test("the controller removes only the addresses of deleted pods", async () => {
   const pod = refTo("v1", "Pod", "shop-0-0");
   const labels = { "porpoise.dev/cluster": "shop" };
   await kube.apply({
-    ...{ apiVersion: "v1", kind: "Pod", metadata: { name: pod.name, namespace, labels } },
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: pod.name, namespace, labels },
     spec: { nodeName: "node1", serviceAccountName: "shop", containers: [{ name: "mysql", image: "none" }] },
   } as KubeObject);
   await kube.patchStatus(pod, { phase: "Running", podIP: "10.0.0.1", podIPs: [{ ip: "10.0.0.1" }] });

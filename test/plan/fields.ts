@@ -25,7 +25,8 @@ const peers = (app: string) => ({
 
 /** Builds the extra containers, volumes and Kubernetes settings that a user can add to a pod. */
 const beside = (n: number): Pod => ({
-  ...{ runtimeClassName: `class${n}`, dnsConfig: { searches: [`s${n}.example.com`] } },
+  runtimeClassName: `class${n}`,
+  dnsConfig: { searches: [`s${n}.example.com`] },
   securityContext: { supplementalGroups: [n] },
   containerSecurityContext: { readOnlyRootFilesystem: n === 1 },
   envFrom: [{ configMapRef: { name: `settings${n}` } }],
@@ -163,8 +164,13 @@ export const FIELDS: readonly Field[] = [
   both("readReplicas", (n) => ({
     readReplicas: [
       {
-        ...{ name: "reports", instances: n, delay: `${n}h`, resources: resources(n), pod: pod(n) },
-        ...{ storage: { size: "20Gi", storageClass: "cheap" }, service: service(n) },
+        name: "reports",
+        instances: n,
+        delay: `${n}h`,
+        resources: resources(n),
+        pod: pod(n),
+        storage: { size: "20Gi", storageClass: "cheap" },
+        service: service(n),
       },
     ],
   })),
@@ -200,10 +206,17 @@ export const FIELDS: readonly Field[] = [
   { name: "rootAccess", one: { rootAccess: "remote" }, other: { rootAccess: "local" } },
   both("passwords", (n) => ({
     passwords: {
-      ...{ length: 20 + n, symbols: n === 1 ? "-_" : "+", rotate: `${n}0d`, overlap: `${n}h` },
+      length: 20 + n,
+      symbols: n === 1 ? "-_" : "+",
+      rotate: `${n}0d`,
+      overlap: `${n}h`,
       policy: {
-        ...{ minLength: 10 + n, history: n, reuse: `${n}d`, lifetime: `${n}0d` },
-        ...{ failedLogins: n + 2, lockTime: `${n}d` },
+        minLength: 10 + n,
+        history: n,
+        reuse: `${n}d`,
+        lifetime: `${n}0d`,
+        failedLogins: n + 2,
+        lockTime: `${n}d`,
       },
     },
   })),
@@ -211,10 +224,15 @@ export const FIELDS: readonly Field[] = [
     backup: {
       stores: [
         {
-          ...{ ...store(n), serviceAccountName: `writer${n}` },
+          ...store(n),
+          serviceAccountName: `writer${n}`,
           s3: {
-            ...{ bucket: `b${n}`, prefix: `p${n}`, region: `r${n}`, endpoint: `https://s3${n}.example.com` },
-            ...{ pathStyle: n === 1, caSecretName: `ca${n}` },
+            bucket: `b${n}`,
+            prefix: `p${n}`,
+            region: `r${n}`,
+            endpoint: `https://s3${n}.example.com`,
+            pathStyle: n === 1,
+            caSecretName: `ca${n}`,
           },
         },
         { name: "google", gcs: { bucket: `b${n}`, prefix: `p${n}` } },
@@ -231,23 +249,29 @@ export const FIELDS: readonly Field[] = [
   })),
   both("backup", (n) => ({
     backup: {
-      ...{
-        from: n === 1 ? "primary" : "shop-2",
-        compression: n === 1 ? "none" : "zstd",
-        rateLimit: `${n}0Mi`,
-        parallel: n,
-      },
+      from: n === 1 ? "primary" : "shop-2",
+      compression: n === 1 ? "none" : "zstd",
+      rateLimit: `${n}0Mi`,
+      parallel: n,
       encryption: { secretName: `key${n}`, key: `k${n}` },
       scratch: { size: `${n}0Gi`, storageClass: `class${n}` },
       job: {
-        ...{ deadline: `${n}h`, retries: n },
+        deadline: `${n}h`,
+        retries: n,
         pod: {
-          ...{ labels: { a: `b${n}` }, annotations: { a: `b${n}` }, nodeSelector: { a: `b${n}` } },
-          ...{ affinity: pod(n).affinity, tolerations: pod(n).tolerations },
-          ...{ priorityClassName: `low${n}`, schedulerName: `own${n}`, env: pod(n).env },
+          labels: { a: `b${n}` },
+          annotations: { a: `b${n}` },
+          nodeSelector: { a: `b${n}` },
+          affinity: pod(n).affinity,
+          tolerations: pod(n).tolerations,
+          priorityClassName: `low${n}`,
+          schedulerName: `own${n}`,
+          env: pod(n).env,
           topologySpreadConstraints: pod(n).topologySpreadConstraints,
-          ...{ serviceAccountName: `account${n}`, ...beside(n) },
-          ...{ antiAffinity: n === 1 ? "required" : "preferred", topologyKey: `zone${n}` },
+          serviceAccountName: `account${n}`,
+          ...beside(n),
+          antiAffinity: n === 1 ? "required" : "preferred",
+          topologyKey: `zone${n}`,
           terminationGracePeriodSeconds: 20 + n,
         },
       },
@@ -259,7 +283,8 @@ export const FIELDS: readonly Field[] = [
       exporter: {
         enabled: true,
         collectors: [n === 1 ? "slave_hosts" : "info_schema.tables"],
-        ...{ args: [`--log.level=${n === 1 ? "debug" : "warn"}`], image: `exporter:${n}` },
+        args: [`--log.level=${n === 1 ? "debug" : "warn"}`],
+        image: `exporter:${n}`,
         resources: resources(n),
       },
       podMonitor: { enabled: n === 1, interval: `${n}0s`, labels: { release: `r${n}` } },
@@ -270,7 +295,10 @@ export const FIELDS: readonly Field[] = [
   })),
   both("logs", (n) => ({
     logs: {
-      ...{ error: n === 1, general: n === 1, audit: n === 2, values: n === 1 },
+      error: n === 1,
+      general: n === 1,
+      audit: n === 2,
+      values: n === 1,
       slow: { enabled: true, over: `${n}s` },
       format: n === 1 ? "text" : "json",
     },
@@ -292,9 +320,14 @@ export const FIELDS: readonly Field[] = [
     "proxy",
     (n) => ({
       proxy: {
-        ...{ type: "haproxy", instances: n, config: `timeout client ${n}h`, maxConnections: 100 * n },
+        type: "haproxy",
+        instances: n,
+        config: `timeout client ${n}h`,
+        maxConnections: 100 * n,
         check: { interval: `${n}s`, fall: n, rise: n },
-        ...{ service: { ...service(n), port: 4_306 + n }, resources: resources(n), pod: pod(n) },
+        service: { ...service(n), port: 4_306 + n },
+        resources: resources(n),
+        pod: pod(n),
       },
     }),
     { proxy: { type: "haproxy" } },

@@ -8,11 +8,15 @@ import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { MortalCluster, type Fault } from "./mortal";
 
 const BEFORE: MySQLClusterSpec = {
-  ...{ instances: 3, storage: { size: "10Gi" }, config: { max_connections: 200, sql_mode: "ANSI" } },
+  instances: 3,
+  storage: { size: "10Gi" },
+  config: { max_connections: 200, sql_mode: "ANSI" },
   readReplicas: [{ name: "reports" }],
 };
 const AFTER: MySQLClusterSpec = {
-  ...{ instances: 5, storage: { size: "20Gi" }, image: "mirror/mysql:9.7" },
+  instances: 5,
+  storage: { size: "20Gi" },
+  image: "mirror/mysql:9.7",
   config: { max_connections: 300, innodb_page_cleaners: 2 },
   resources: { requests: { memory: "2Gi" } },
   pod: { labels: { team: "a" }, terminationGracePeriodSeconds: 60 },

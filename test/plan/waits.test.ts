@@ -121,17 +121,15 @@ describe("the Stalled condition reports a primary", () => {
   });
 
   const PHASES = {
-    ...{
-      draining: "applying its relay log",
-      arming: "enabling semi-synchronous",
-      gathering: "replica to connect",
-    },
-    ...{
-      barrier: "to acknowledge its first",
-      leasing: "a majority to confirm",
-      opening: "opening for writes",
-    },
-    ...{ quiescing: "pending commits to finish", open: undefined },
+    draining: "applying its relay log",
+    arming: "enabling semi-synchronous",
+    gathering: "replica to connect",
+
+    barrier: "to acknowledge its first",
+    leasing: "a majority to confirm",
+    opening: "opening for writes",
+    quiescing: "pending commits to finish",
+    open: undefined,
   } satisfies Record<LeaderPhase, string | undefined>;
   test.each(Object.entries(PHASES).filter(([, what]) => what !== undefined))(
     "in the %s phase",
@@ -143,12 +141,13 @@ describe("the Stalled condition reports a primary", () => {
   );
 
   const STAGES = {
-    ...{ catchingUp: "to catch up", raising: "to raise the number", holding: "to receive all" },
-    ...{
-      spreading: "to persist the new membership",
-      silencing: "to stop acknowledging",
-      lowering: "to lower the number",
-    },
+    catchingUp: "to catch up",
+    raising: "to raise the number",
+    holding: "to receive all",
+
+    spreading: "to persist the new membership",
+    silencing: "to stop acknowledging",
+    lowering: "to lower the number",
   } satisfies Record<Change["stage"], string>;
   test.each(Object.entries(STAGES))("that is adding a voter, in the %s stage", (stage, what) => {
     const waitsFor = changeWaitsFor({
@@ -172,8 +171,11 @@ describe("the Stalled condition reports a primary", () => {
 
 describe("the Stalled condition reports a mysqld", () => {
   const STATES = {
-    ...{ down: "mysqld is down", starting: "starting mysqld", rewinding: "discarding transactions" },
-    ...{ cloning: "cloning data", running: "no primary is reachable" },
+    down: "mysqld is down",
+    starting: "starting mysqld",
+    rewinding: "discarding transactions",
+    cloning: "cloning data",
+    running: "no primary is reachable",
   } satisfies Record<MysqldPhase, string>;
   test.each(Object.entries(STATES))("that is %s", (mysqld, what) => {
     const phase = phaseSentence(core({ state: { mysqld: mysqld as MysqldPhase } }));

@@ -21,7 +21,10 @@ const AT_ONCE = 20;
 export async function enter(host: string, door: DoorName): Promise<Connection> {
   const place = { host, port: PROXY_PORTS[door] };
   const connection = await createConnection({
-    ...{ user, password, database, connectTimeout: ANSWER_MS },
+    user,
+    password,
+    database,
+    connectTimeout: ANSWER_MS,
     ...(door === "announced" ? { stream: await Knocking.announced(place) } : place),
     ...(door === "split" && { ssl: { rejectUnauthorized: false } }),
   });

@@ -162,8 +162,12 @@ export class Drivers {
     writeFileSync(join(this.folder, "shop/ca.crt"), ca);
     await this.java(snippet("Java", "sh").trim().split(" "));
     const env = {
-      ...{ PATH: process.env["PATH"] ?? "", DB_host: host, DB_port: String(port) },
-      ...{ DB_username: username, DB_password: password, DB_database: database },
+      PATH: process.env["PATH"] ?? "",
+      DB_host: host,
+      DB_port: String(port),
+      DB_username: username,
+      DB_password: password,
+      DB_database: database,
       DB_uri: `mysql://${username}:${password}@${host}:${port}/${database}`,
     };
     for (const [name, words] of Object.entries(this.commands())) {

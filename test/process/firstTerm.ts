@@ -15,8 +15,13 @@ export type Follow = Extract<Verb, { verb: "follow" }>;
 export async function firstTerm(leader: Member, followers: readonly Member[]): Promise<Follow> {
   await Promise.all([leader, ...followers].map((member) => member.run(0, { verb: "startMysqld" }, BOOT_MS)));
   const toFollow: Follow = {
-    ...{ verb: "follow", leader: leader.id, leaderUuid: await leader.uuid(), clusterId: CLUSTER },
-    ...{ electedSet: "", markers: "", acknowledge: true },
+    verb: "follow",
+    leader: leader.id,
+    leaderUuid: await leader.uuid(),
+    clusterId: CLUSTER,
+    electedSet: "",
+    markers: "",
+    acknowledge: true,
   };
   await leader.run(1, { verb: "drain" });
   await leader.run(1, { verb: "arm", k: 1 });

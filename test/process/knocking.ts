@@ -66,7 +66,10 @@ export class Knocking {
   private async connected(): Promise<Connection> {
     const connection = await createConnection({
       ...(await this.where()),
-      ...{ user, password, database, connectTimeout: 15_000 },
+      user,
+      password,
+      database,
+      connectTimeout: 15_000,
     });
     connection.on("error", () => undefined);
     return connection;

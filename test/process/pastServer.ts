@@ -110,9 +110,20 @@ export async function shelve(
     },
   );
   const manifest: Manifest = {
-    ...{ format: 1, clusterId, cluster: "shop", namespace: "test", backup: "nightly" },
-    ...{ gtids: formatGtidSet(gtids), version: TESTED_VERSION, source: "shop-1", begunAt: now, endedAt: now },
-    ...{ dataBytes: entries.reduce((sum, { bytes }) => sum + bytes, 0), storedBytes: 1, parts, options: {} },
+    format: 1,
+    clusterId,
+    cluster: "shop",
+    namespace: "test",
+    backup: "nightly",
+    gtids: formatGtidSet(gtids),
+    version: TESTED_VERSION,
+    source: "shop-1",
+    begunAt: now,
+    endedAt: now,
+    dataBytes: entries.reduce((sum, { bytes }) => sum + bytes, 0),
+    storedBytes: 1,
+    parts,
+    options: {},
   };
   await store.putIfAbsent(
     `${path}/manifest.json`,
@@ -139,13 +150,12 @@ export async function archiveLogs(
     const [first, last] = [own[0], own.at(-1) as Logged];
     const gtids = parseGtidSet(own.map(({ gtid }) => gtid).join(","));
     const facts = {
-      ...{
-        before: formatGtidSet(before),
-        gtids: formatGtidSet(gtids),
-        version: TESTED_VERSION,
-        serverUuid: "",
-      },
-      ...{ firstCommit: timeOf(first.committed), lastCommit: timeOf(last.committed) },
+      before: formatGtidSet(before),
+      gtids: formatGtidSet(gtids),
+      version: TESTED_VERSION,
+      serverUuid: "",
+      firstCommit: timeOf(first.committed),
+      lastCommit: timeOf(last.committed),
     };
     const data = partOf(file, first.offset, last.end);
     const piece = await pieces.add(number, { data, facts });

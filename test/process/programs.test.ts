@@ -24,7 +24,8 @@ test.each([
   const file = join(folder, "kubeconfig");
   writeFileSync(file, KUBECONFIG);
   const { stderr } = spawnSync(process.execPath, [join(__dirname, "../../bin", program), verb], {
-    ...{ encoding: "utf8", timeout: 500_000 },
+    encoding: "utf8",
+    timeout: 500_000,
     env: { ...process.env, KUBECONFIG: file },
   });
   expect(stderr).toContain("ECONNREFUSED 127.0.0.1:1");

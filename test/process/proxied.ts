@@ -16,7 +16,11 @@ const CROWD = 337;
 /** Starts three members at 127.0.<net>.* with a high connection limit. Does not wait for a primary. */
 export const startCluster = (net: number): Promise<Cluster> =>
   Cluster.start({
-    ...{ net, template: true, ...PATIENT, clusterId: CLUSTER, intentLimitMs: SLOW_MS },
+    net,
+    template: true,
+    ...PATIENT,
+    clusterId: CLUSTER,
+    intentLimitMs: SLOW_MS,
     config: { max_connections: "2000" },
   });
 

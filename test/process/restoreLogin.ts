@@ -24,8 +24,16 @@ export async function declareLogin(
   for (const [key, value] of Object.entries(secret)) writeFileSync(join(folder, key), value);
   copyFileSync(join(cluster.directory, "agent-tls/ca.crt"), join(folder, "ca.crt"));
   const user = {
-    ...{ owner: "retail/restore-1", name: LOGIN.username, present: true, adopt: false, hosts: ["%"] },
-    ...{ hashes: [passwordHash(LOGIN.password)], require: "ssl", roles: [], limits: LIMITS, locked: false },
+    owner: "retail/restore-1",
+    name: LOGIN.username,
+    present: true,
+    adopt: false,
+    hosts: ["%"],
+    hashes: [passwordHash(LOGIN.password)],
+    require: "ssl",
+    roles: [],
+    limits: LIMITS,
+    locked: false,
     grants: loginGrants(TESTED_SERIES),
   };
   const { clusterId } = cluster.intent;

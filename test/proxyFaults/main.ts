@@ -66,8 +66,14 @@ async function main(): Promise<void> {
   for (const [name, source] of Object.entries(BUNDLES))
     await bundleOne(ROOT, source, join(directory, `${name}.js`));
   const shared: SharedSettings = {
-    ...{ directory, bundles: directory, node: NODE, shimLibrary: await buildShim(directory) },
-    ...{ dataMegabytes: 1_000, disk: "memory", electionTimeoutMs, topology },
+    directory,
+    bundles: directory,
+    node: NODE,
+    shimLibrary: await buildShim(directory),
+    dataMegabytes: 1_000,
+    disk: "memory",
+    electionTimeoutMs,
+    topology,
     heartbeatMs: Math.round(electionTimeoutMs / 8),
     env: { [LOCAL_ENV.peerTimeoutMs]: String(electionTimeoutMs / 2) },
   };

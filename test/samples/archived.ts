@@ -32,14 +32,25 @@ export function story(next: Random): Story {
     if (first > end) break;
     if (lost > 0)
       gaps.push({
-        ...{ gtids: range(from, first - 1), after: committedAt(from - 1), until: committedAt(first), number },
+        gtids: range(from, first - 1),
+        after: committedAt(from - 1),
+        until: committedAt(first),
+        number,
       });
     pieces.push({
-      ...{ format: 1, number, data: "", bytes: 1, sha256: "", serverUuid: UUID, version: "9.7.4" },
-      ...{ before: range(1, began), gtids: range(first, last) },
+      format: 1,
+      number,
+      data: "",
+      bytes: 1,
+      sha256: "",
+      serverUuid: UUID,
+      version: "9.7.4",
+      before: range(1, began),
+      gtids: range(first, last),
       ...(lost > 0 && { lost: range(from, first - 1) }),
       ...(gaps.length > 0 && { gaps: [...gaps] }),
-      ...{ firstCommit: committedAt(first), lastCommit: committedAt(last) },
+      firstCommit: committedAt(first),
+      lastCommit: committedAt(last),
     });
     began = last;
     from = last + 1;

@@ -31,7 +31,10 @@ export async function formerAuthority(
   const keys = await newKeys();
   const certificate = await X509CertificateGenerator.createSelfSigned({
     name: `CN=${commonName}`,
-    ...{ notBefore, notAfter, keys, signingAlgorithm: ALGORITHM },
+    notBefore,
+    notAfter,
+    keys,
+    signingAlgorithm: ALGORITHM,
     extensions: [
       new BasicConstraintsExtension(true, 0, true),
       new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
@@ -54,7 +57,10 @@ export async function formerLeaf(
   const certificate = await X509CertificateGenerator.create({
     subject: `CN=${commonName}`,
     issuer: new X509Certificate(authority.certificate).subject,
-    ...{ notBefore, notAfter, publicKey: keys.publicKey, signingAlgorithm: ALGORITHM },
+    notBefore,
+    notAfter,
+    publicKey: keys.publicKey,
+    signingAlgorithm: ALGORITHM,
     signingKey: await subtle.importKey("pkcs8", pkcs8, ALGORITHM, false, ["sign"]),
     extensions: [
       new BasicConstraintsExtension(false, undefined, true),

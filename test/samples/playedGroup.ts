@@ -94,25 +94,30 @@ export class Played {
     if (this.isIn) this.rows = this.group.rows;
     const { isMulti, named } = this.group;
     const listed = members.map(({ name }, at) => ({
-      ...{ uuid: `uuid-${name}`, host: name, state: "ONLINE", isPrimary: isMulti || at === 0 },
+      uuid: `uuid-${name}`,
+      host: name,
+      state: "ONLINE",
+      isPrimary: isMulti || at === 0,
     }));
     const [primary] = listed;
     const has = this.group.has(this.rows);
     return {
-      ...{
-        standing: this.isIn ? "in" : "out",
-        isExpelled: false,
-        members: listed,
-        ...(isMulti ? { named } : primary && { primary }),
-        ...{ isMulti, certifying: 0, conflicts: 0 },
-      },
-      ...{ viewNumber: this.group.view, uuid: `uuid-${this.name}`, version: "9.7.4", purged: "" },
-      ...{
-        executed: has,
-        received: has,
-        readOnly: !this.isIn || (!isMulti && members[0] !== this),
-        offline: this.offline,
-      },
+      standing: this.isIn ? "in" : "out",
+      isExpelled: false,
+      members: listed,
+      ...(isMulti ? { named } : primary && { primary }),
+      isMulti,
+      certifying: 0,
+      conflicts: 0,
+      viewNumber: this.group.view,
+      uuid: `uuid-${this.name}`,
+      version: "9.7.4",
+      purged: "",
+
+      executed: has,
+      received: has,
+      readOnly: !this.isIn || (!isMulti && members[0] !== this),
+      offline: this.offline,
     };
   }
 

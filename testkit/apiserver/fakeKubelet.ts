@@ -110,7 +110,8 @@ const accounts = new Map<string, WantedAccounts>();
 function reportOf(wanted: WantedAccounts | undefined): AccountsReport {
   const { revision, users = [], databases = [] } = wanted ?? {};
   const state = ({ owner, present }: WantedUser | WantedDatabase): DeclaredState => ({
-    ...{ owner, state: present ? "applied" : "absent" },
+    owner,
+    state: present ? "applied" : "absent",
   });
   return { revision, isComplete: true, users: users.map(state), databases: databases.map(state) };
 }

@@ -48,16 +48,22 @@ export async function startMesh({ host, namespace, image }: MeshOptions): Promis
   const { port } = server.address() as AddressInfo;
   const caBundle = Buffer.from(authority.certificate).toString("base64");
   const configuration = {
-    ...{ apiVersion: "admissionregistration.k8s.io/v1", kind: "MutatingWebhookConfiguration" },
+    apiVersion: "admissionregistration.k8s.io/v1",
+    kind: "MutatingWebhookConfiguration",
     metadata: { name: MESH },
     webhooks: [
       {
-        ...{ name: "mesh.example.com", admissionReviewVersions: ["v1"], sideEffects: "None" },
-        ...{ failurePolicy: "Fail", timeoutSeconds: 5 },
+        name: "mesh.example.com",
+        admissionReviewVersions: ["v1"],
+        sideEffects: "None",
+        failurePolicy: "Fail",
+        timeoutSeconds: 5,
         clientConfig: { url: `https://${host}:${port}/`, caBundle },
         rules: [
           {
-            ...{ apiGroups: ["apps"], apiVersions: ["v1"], resources: ["statefulsets"] },
+            apiGroups: ["apps"],
+            apiVersions: ["v1"],
+            resources: ["statefulsets"],
             operations: ["CREATE", "UPDATE"],
           },
         ],

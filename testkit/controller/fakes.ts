@@ -159,8 +159,13 @@ export class FakeAgents implements Agents {
 
   /** The progress of a data verification. "old" simulates an agent that does not support it. */
   compared: VerifyReport | "old" = {
-    ...{ instances: ["shop-0", "shop-1", "shop-2"], tables: 2, tablesDone: 0, rows: 0 },
-    ...{ different: [], skipped: [], done: false },
+    instances: ["shop-0", "shop-1", "shop-2"],
+    tables: 2,
+    tablesDone: 0,
+    rows: 0,
+    different: [],
+    skipped: [],
+    done: false,
   };
 
   async verify({ host }: AgentAddress, _credentials: Credentials, { id }: VerifyRequest) {

@@ -8,7 +8,9 @@ import type { Secret } from "../../kube/objects";
 import { FakeAgents, FakeKube, sample, settings } from "./fakes";
 
 export const LEADER = {
-  ...{ name: "shop-0", leadership: "shop-0.1 in term 1", clusterId: "c1" },
+  name: "shop-0",
+  leadership: "shop-0.1 in term 1",
+  clusterId: "c1",
   address: { ip: "10.0.0.1", host: "shop-0-0.shop-instances.retail.svc" },
   credentials: { certificate: "c", key: "k", authority: "a" },
 };
@@ -30,13 +32,20 @@ export class PlayedAccounts {
   startAnew(): void {
     const { kube, agents, rules } = this;
     this.controller = new DeclaredObjects({
-      ...{ kube, agents, settings, rules, now: () => this.now },
+      kube,
+      agents,
+      settings,
+      rules,
+      now: () => this.now,
       readCluster: (namespace, name) =>
         kube.get({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", namespace, name }) as Promise<never>,
     });
     void this.controller.stop(); // Tests trigger each reconcile explicitly.
     this.controller.places.note("retail/shop", {
-      ...{ leader: LEADER, authority: "CA", host: "shop.retail.svc.cluster.local", port: 3306 },
+      leader: LEADER,
+      authority: "CA",
+      host: "shop.retail.svc.cluster.local",
+      port: 3306,
     });
   }
 

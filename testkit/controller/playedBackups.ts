@@ -77,8 +77,13 @@ export class PlayedBackups extends PlayedJobs {
       apiVersion: API_VERSION,
       kind: "MySQLBackup",
       metadata: {
-        ...{ name, namespace, uid: `${(++this.uids).toString(16).padStart(8, "0")}-0000`, generation: 1 },
-        ...{ creationTimestamp, finalizers: [FINALIZER], labels: { [LABEL.cluster]: "shop" } },
+        name,
+        namespace,
+        uid: `${(++this.uids).toString(16).padStart(8, "0")}-0000`,
+        generation: 1,
+        creationTimestamp,
+        finalizers: [FINALIZER],
+        labels: { [LABEL.cluster]: "shop" },
       },
       spec: { cluster: "shop", ...(namespace !== "retail" && { clusterNamespace: "retail" }), ...spec },
     };

@@ -48,9 +48,13 @@ export class PlayedRestores extends PlayedBackups {
       apiVersion: API_VERSION,
       kind: "MySQLRestore",
       metadata: {
-        ...{ name, namespace: "retail", uid: `${String(this.made).padStart(8, "0")}-0000`, generation: 1 },
+        name,
+        namespace: "retail",
+        uid: `${String(this.made).padStart(8, "0")}-0000`,
+        generation: 1,
         creationTimestamp: new Date(this.nowMs + this.made).toISOString(),
-        ...{ finalizers: [FINALIZER], labels: { [LABEL.cluster]: "shop" } },
+        finalizers: [FINALIZER],
+        labels: { [LABEL.cluster]: "shop" },
       },
       spec: { cluster: "shop", store: "main", path: "5e0c/base/x", confirm: "shop", ...spec },
     };

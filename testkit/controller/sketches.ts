@@ -39,7 +39,9 @@ export function instance(name: string, sketch: Sketch = {}): ObservedInstance {
 
 export const old = { revision: "old" };
 export const BROKEN: Partial<MemberStatus> = {
-  ...{ ready: false, mysqld: "down", phase: "starts mysqld" },
+  ready: false,
+  mysqld: "down",
+  phase: "starts mysqld",
   cause: "mysqld ended while starting: unknown variable",
 };
 export const primary = { role: "primary" as const, configuration };

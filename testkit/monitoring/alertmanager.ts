@@ -71,7 +71,8 @@ export async function startAlertmanager(started: Started, port: number): Promise
   const lastOf = (name: string): number =>
     Math.max(...calls.filter(({ labels }) => labels["alertname"] === name).map(({ atMs }) => atMs));
   return {
-    ...{ address, calls },
+    address,
+    calls,
     async wakes(name, limitMs) {
       await waitUntil(`alert ${name}`, () => firing(name).length > 0, limitMs);
       return Math.min(...firing(name).map(({ atMs }) => atMs));

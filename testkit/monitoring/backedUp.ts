@@ -96,8 +96,11 @@ export class BackedUp {
   startArchive(): void {
     const { cluster, service } = this;
     this.archive = Archive.start({
-      ...{ directory: join(cluster.directory, "archive"), home: cluster.directory, port: service.port },
-      ...{ clusterId: cluster.intent.clusterId, password: ACCOUNTS.system.password },
+      directory: join(cluster.directory, "archive"),
+      home: cluster.directory,
+      port: service.port,
+      clusterId: cluster.intent.clusterId,
+      password: ACCOUNTS.system.password,
       tls: join(cluster.directory, "agent-tls"),
     });
   }
@@ -127,7 +130,9 @@ export class BackedUp {
     const endTime = ended.toISOString();
     book.replace([
       {
-        ...{ apiVersion: API_VERSION, kind: "MySQLBackup", spec: { cluster: "shop" } },
+        apiVersion: API_VERSION,
+        kind: "MySQLBackup",
+        spec: { cluster: "shop" },
         metadata: { name: "nightly", namespace: "retail" },
         status: { phase: "Succeeded", endTime },
       },

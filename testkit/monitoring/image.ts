@@ -5,6 +5,8 @@ import { MONITORING } from "./packages";
 
 export const loadExporter = (): Promise<void> =>
   loadStandIn({
-    ...{ name: readImages({}).exporter, packages: MONITORING, user: { name: "nobody", id: 65534 } },
+    name: readImages({}).exporter,
+    packages: MONITORING,
+    user: { name: "nobody", id: 65534 },
     programs: [["usr/bin/prometheus-mysqld-exporter", "bin/mysqld_exporter"]],
   });

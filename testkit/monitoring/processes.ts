@@ -68,7 +68,8 @@ export function accountSql(user: string, password: string, grants: readonly Want
 
 export const wantedGrants = (grants: typeof MONITOR_GRANTS): readonly WantedGrant[] =>
   grants.map(({ scope, privileges, preset }) => ({
-    ...{ scope, grantOption: false },
+    scope,
+    grantOption: false,
     ...(privileges && { privileges }),
     ...(preset && { preset }),
   }));
@@ -112,13 +113,20 @@ export async function startMetrics(
   const authority = join(cluster.directory, "tls/ca.crt");
   const asked: QueriesConfig = { folders: [own("queries")], account: own("account"), authority };
   const config: MetricsConfig = {
-    ...{ namespace: "retail", cluster: "shop", listen: { host: "127.0.0.1", port } },
+    namespace: "retail",
+    cluster: "shop",
+    listen: { host: "127.0.0.1", port },
     members: cluster.instances.map(({ name, host, role }) => ({
-      ...{ instance: name, host, healthPort: PORTS.health },
+      instance: name,
+      host,
+      healthPort: PORTS.health,
       ...(role !== "witness" && { port: PORTS.mysql }),
     })),
     exporter: {
-      ...{ url: `http://${address}`, account: own("account"), authority, login: own("my.cnf") },
+      url: `http://${address}`,
+      account: own("account"),
+      authority,
+      login: own("my.cnf"),
       collectors: chosenCollectors(collectors),
     },
     ...(queries !== undefined && { queries: asked }),

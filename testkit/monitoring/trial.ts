@@ -58,9 +58,14 @@ export class Trial {
       const at = await begin(started);
       const pager = await startAlertmanager(started, port + 2);
       const prometheus = await startPrometheus(started, {
-        ...{ port, intervalSeconds: LOOKS_S, wakes: pager.address, rules: AT_ONCE },
+        port,
+        intervalSeconds: LOOKS_S,
+        wakes: pager.address,
+        rules: AT_ONCE,
         scrapes: at.map((one) => ({
-          ...{ job_name: one, honor_labels: true, static_configs: [{ targets: [one] }] },
+          job_name: one,
+          honor_labels: true,
+          static_configs: [{ targets: [one] }],
         })),
       });
       const areAsked = async (): Promise<boolean> => (await prometheus.ask("up == 1")).length === at.length;

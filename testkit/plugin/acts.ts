@@ -59,12 +59,16 @@ export const ACT_SPEC: MySQLClusterSpec = {
 };
 
 export const goodBackup = (name: string, endTime: string): MySQLBackup => ({
-  ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackup", metadata: { name, namespace: "retail" } },
+  apiVersion: "porpoise.dev/v1",
+  kind: "MySQLBackup",
+  metadata: { name, namespace: "retail" },
   spec: { cluster: "shop" },
   status: { phase: "Succeeded", endTime, store: { name: "main" } },
 });
 
 export const WEB_USER: MySQLUser = {
-  ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLUser", metadata: { name: "web", namespace: "retail" } },
+  apiVersion: "porpoise.dev/v1",
+  kind: "MySQLUser",
+  metadata: { name: "web", namespace: "retail" },
   spec: { cluster: "shop" },
 };

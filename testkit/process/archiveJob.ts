@@ -37,8 +37,14 @@ export class Archive {
     writeFileSync(join(account, "repl-password"), password);
     const store = join(home, "store");
     const config: ArchiveConfig = {
-      ...{ store: { kind: "directory", path: store }, clusterId, account, tls, scratch },
-      ...{ source: { host: "127.0.0.1", port }, intervalMs: 500, keepMs: 7 * 86_400_000 },
+      store: { kind: "directory", path: store },
+      clusterId,
+      account,
+      tls,
+      scratch,
+      source: { host: "127.0.0.1", port },
+      intervalMs: 500,
+      keepMs: 7 * 86_400_000,
       ...more,
     };
     return new Archive(startJob(directory, "archive", config), join(store, clusterId, ARCHIVE_FOLDER));

@@ -108,10 +108,16 @@ export function backupConfig(
   }
   mkdirSync(scratch, { recursive: true });
   return {
-    ...{ store, clusterId, cluster: cluster.name, namespace: "test", backup: `backup-${uid}` },
+    store,
+    clusterId,
+    cluster: cluster.name,
+    namespace: "test",
+    backup: `backup-${uid}`,
     path: backupPath(clusterId, new Date(), uid),
     source: { instance: source.name, host: source.host, port: PORTS.mysql, serves: "replica" },
-    ...{ account, scratch, tls: join(cluster.directory, "agent-tls") },
+    account,
+    scratch,
+    tls: join(cluster.directory, "agent-tls"),
     mysqld: [mysqldScript(cluster.directory, cluster.install)],
     ...more,
   };
@@ -122,7 +128,9 @@ export function backupConfig(
  * volume.
  */
 export const encryptionOf = ({ directory, name }: Cluster, job: string): JobEncryption => ({
-  ...{ secretName: `${name}-keyring`, key: "key", secret: join(directory, "keyring") },
+  secretName: `${name}-keyring`,
+  key: "key",
+  secret: join(directory, "keyring"),
   folder: join(directory, `memory-${job}`),
 });
 

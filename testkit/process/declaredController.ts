@@ -43,13 +43,18 @@ export class DeclaredController {
     const { certificate, key } = cluster.authority;
     this.putSecret(names.caSecret("shop"), { "tls.crt": certificate, "tls.key": key });
     this.controller = new DeclaredObjects({
-      ...{ kube: this.kube, agents: controllerAgents(cluster), settings, log: logTo(this.logged) },
+      kube: this.kube,
+      agents: controllerAgents(cluster),
+      settings,
+      log: logTo(this.logged),
       rules: { user: () => [], database: () => [] },
       now: () => this.now(),
       readCluster: (namespace, name) =>
         this.kube.get<MySQLCluster & Declared>({
-          ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster" },
-          ...{ namespace, name },
+          apiVersion: "porpoise.dev/v1",
+          kind: "MySQLCluster",
+          namespace,
+          name,
         }),
     });
     const watch = (): void => {
@@ -106,9 +111,12 @@ export class DeclaredController {
     const stored = this.find(kind, name);
     const { generation = 0, uid = `u${(this.uids += 1)}` } = stored?.metadata ?? {};
     const metadata = {
-      ...{ name, namespace: NAMESPACE, finalizers: [FINALIZER] },
+      name,
+      namespace: NAMESPACE,
+      finalizers: [FINALIZER],
       ...stored?.metadata,
-      ...{ uid, generation: generation + 1 },
+      uid,
+      generation: generation + 1,
     };
     const object = { ...stored, apiVersion: "porpoise.dev/v1", kind, metadata };
     this.kube.put({ ...object, spec: { cluster: "shop", ...spec } } as Declared);

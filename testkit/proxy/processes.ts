@@ -47,8 +47,14 @@ export async function startProxy(
   const [file, guideFile] = [join(folder, "haproxy.cfg"), join(folder, "guide.json")];
   const check = checkOf(proxy).replace(/port \d+/, `port ${ports.health}`);
   const config: GuideConfig = {
-    ...{ proxy: "haproxy", clusterId: cluster.intent.clusterId, hosts, run: folder, check },
-    ...{ healthPort: ports.health, mysqlPort: ports.mysql, listen: { host, port: PROXY_PORTS.guide } },
+    proxy: "haproxy",
+    clusterId: cluster.intent.clusterId,
+    hosts,
+    run: folder,
+    check,
+    healthPort: ports.health,
+    mysqlPort: ports.mysql,
+    listen: { host, port: PROXY_PORTS.guide },
     ...(proxy.type === "router" && { router: routerDoors(host) }),
   };
   await writeFile(file, haproxyConfig(proxy, { listen: [host], run: folder }));
@@ -65,7 +71,10 @@ export async function startProxy(
     return answer?.status === 200;
   };
   const pod: ProxyPod = {
-    ...{ host, folder, haproxy: run.haproxy(), guide: run.guide() },
+    host,
+    folder,
+    haproxy: run.haproxy(),
+    guide: run.guide(),
     ...(router && { router: router() }),
     isReady: async () =>
       (await asks(PROXY_PORTS.metrics)) &&

@@ -42,10 +42,17 @@ export async function startProxysqlPod(
   await symlink(PROXYSQL ?? "", own("bin/proxysql"));
   const places = { run, data: own("data"), tls: join(cluster.directory, "tls"), accounts: own("accounts") };
   const config: ProxysqlGuide = {
-    ...{ proxy: "proxysql", clusterId: cluster.intent.clusterId, hosts: Object.values(cluster.hosts) },
-    ...{ healthPort: ports.health, mysqlPort: ports.mysql, listen: { host, port: PROXY_PORTS.guide } },
-    ...{ run, tls: places.tls, accounts: places.accounts },
-    ...{ variables: variablesIn(proxy), maxConnections: CONNECTIONS },
+    proxy: "proxysql",
+    clusterId: cluster.intent.clusterId,
+    hosts: Object.values(cluster.hosts),
+    healthPort: ports.health,
+    mysqlPort: ports.mysql,
+    listen: { host, port: PROXY_PORTS.guide },
+    run,
+    tls: places.tls,
+    accounts: places.accounts,
+    variables: variablesIn(proxy),
+    maxConnections: CONNECTIONS,
     requiresTls: tlsRules.required,
   };
   const text = proxysqlConfig(proxy, { ...places, listen: host, version: "9.7.4" });
@@ -57,7 +64,9 @@ export async function startProxysqlPod(
   const proxysql = (): ChildProcess => started.run(`proxysql-${host}`, command, env);
   const guide = (): ChildProcess => started.run(`guide-${host}`, [NODE, program, own("guide.json")]);
   const pod: ProxysqlPod = {
-    ...{ host, proxysql: proxysql(), guide: guide() },
+    host,
+    proxysql: proxysql(),
+    guide: guide(),
     startProxysql: () => void (pod.proxysql = proxysql()),
     startGuide: () => void (pod.guide = guide()),
     async tell(accounts) {

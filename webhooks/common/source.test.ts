@@ -22,8 +22,11 @@ test("creates the client lazily and limits the size of every read", async () => 
     [{ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", ...limits }],
     [
       {
-        ...{ apiVersion, kind: "MySQLOperation", namespace: "retail" },
-        ...{ labels: { "porpoise.dev/cluster": "shop" }, ...limits },
+        apiVersion,
+        kind: "MySQLOperation",
+        namespace: "retail",
+        labels: { "porpoise.dev/cluster": "shop" },
+        ...limits,
       },
     ],
   ]);

@@ -50,7 +50,9 @@ test("caches only the fields that the rules read", () => {
   const one = stored("MySQLUser", "api", { hosts: ["%"], grants: [{ scope: "a.*" }], password: {} });
   const long = { ...one, metadata: { ...one.metadata, annotations: { note: "x".repeat(1_000) } } };
   expect(asNeighbour({ ...long, status: { phase: "Ready", conditions: [] } })).toEqual({
-    ...{ apiVersion: one.apiVersion, kind: "MySQLUser", status: { phase: "Ready" } },
+    apiVersion: one.apiVersion,
+    kind: "MySQLUser",
+    status: { phase: "Ready" },
     metadata: { name: "api", namespace: "retail", resourceVersion: "7" },
     spec: { cluster: "shop", hosts: ["%"] },
   });

@@ -32,7 +32,8 @@ const STATUS = ["phase"];
 /** Keeps only the fields that the rules read from sibling resources. */
 export function asNeighbour({ apiVersion, kind, metadata, spec, status }: ApiObject): ApiObject {
   return {
-    ...{ apiVersion, kind },
+    apiVersion,
+    kind,
     metadata: pick(metadata, METADATA) as ApiObject["metadata"],
     spec: pick(spec, SPEC),
     ...(status && { status: pick(status, STATUS) }),

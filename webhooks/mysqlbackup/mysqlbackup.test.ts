@@ -36,8 +36,13 @@ test("rejects a custom backup path", async () => {
 describe("scratch volume", () => {
   const storageClass = (name: string, reclaimPolicy: string, type = "gp3") =>
     ({
-      ...{ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name }, spec: {} },
-      ...{ provisioner: "ebs.csi.aws.com", parameters: { type }, reclaimPolicy },
+      apiVersion: "storage.k8s.io/v1",
+      kind: "StorageClass",
+      metadata: { name },
+      spec: {},
+      provisioner: "ebs.csi.aws.com",
+      parameters: { type },
+      reclaimPolicy,
     }) as never;
   const stores = [{ name: "main" }];
   const keeps = shopCluster({ storage: { storageClass: "keep" }, backup: { stores } });
@@ -67,8 +72,10 @@ test("returns only the access error to a disallowed namespace", async () => {
     expect.stringMatching(/^spec\.clusterNamespace: .*allowedNamespaces/),
   ]);
   const good = sample({
-    ...{ kind: "MySQLBackup", spec: { ...own, deletionPolicy: "delete" } },
-    ...{ metadata: { name: "x" }, status: SUCCEEDED },
+    kind: "MySQLBackup",
+    spec: { ...own, deletionPolicy: "delete" },
+    metadata: { name: "x" },
+    status: SUCCEEDED,
   });
   expect(await saidToDeletion(admission, good, reader)).toEqual([
     "plan: delete: x and its data at s3://shop-mysql/nightly",

@@ -60,7 +60,8 @@ function ownFile({ next: { metadata, spec } }: Change): Problem[] {
             ["spec", "configFrom", i, "configMap"],
             "is the ConfigMap that Porpoise generates for this cluster",
             {
-              ...{ got: configMap, remedy: "Use a separate ConfigMap." },
+              got: configMap,
+              remedy: "Use a separate ConfigMap.",
             },
           ),
         ],

@@ -28,7 +28,9 @@ test.each<[name: string, written: object, says: string[]]>([
       pod: {
         sidecars: [
           {
-            ...{ ...tail, ports: [{ containerPort: 9000 }], livenessProbe: { exec: {} } },
+            ...tail,
+            ports: [{ containerPort: 9000 }],
+            livenessProbe: { exec: {} },
             volumeMounts: [
               { name: "data", mountPath: "/mysql", readOnly: true },
               { name: "logs-of-mysql", mountPath: "/out" },
@@ -114,7 +116,8 @@ test.each<[name: string, written: object, says: string[]]>([
       pod: {
         volumes: [logs],
         volumeMounts: ["/data/", "/", "/database", "/var/../data/x", "/usr"].map((mountPath) => ({
-          ...{ name: logs.name, mountPath },
+          name: logs.name,
+          mountPath,
         })),
       },
     },

@@ -46,7 +46,8 @@ export function adviseStores({ next }: Change): Problem[] {
     { path: ["spec", "backup", "archive", "store"], name: backup?.archive?.store },
     { path: ["spec", "bootstrap", "restore", "store"], name: bootstrap?.restore?.store },
     ...(bootstrap?.init?.sqlFrom ?? []).map(({ store }, i) => ({
-      ...{ path: ["spec", "bootstrap", "init", "sqlFrom", i, "store"], name: store },
+      path: ["spec", "bootstrap", "init", "sqlFrom", i, "store"],
+      name: store,
     })),
   ].flatMap(({ path, name }) =>
     name === undefined || stores.some((store) => store.name === name)

@@ -255,10 +255,17 @@ const POD_READ: Readonly<Record<string, readonly [file: string, word: string]>> 
 };
 const SERVICE = "capabilities/services/services.ts";
 const SERVICE_READ: Readonly<Record<string, string>> = {
-  ...{ type: 'type = "ClusterIP"', annotations: "annotations = {}", labels: "labels = {}" },
-  ...{ port: "portOf(fields)", nodePort: "nodePort", sourceRanges: "sourceRanges = []" },
-  ...{ loadBalancerClass: "loadBalancerClass", ipFamilyPolicy: "ipFamilyPolicy", ipFamilies: "ipFamilies" },
-  ...{ externalTrafficPolicy: "externalTrafficPolicy", internalTrafficPolicy: "internalTrafficPolicy" },
+  type: 'type = "ClusterIP"',
+  annotations: "annotations = {}",
+  labels: "labels = {}",
+  port: "portOf(fields)",
+  nodePort: "nodePort",
+  sourceRanges: "sourceRanges = []",
+  loadBalancerClass: "loadBalancerClass",
+  ipFamilyPolicy: "ipFamilyPolicy",
+  ipFamilies: "ipFamilies",
+  externalTrafficPolicy: "externalTrafficPolicy",
+  internalTrafficPolicy: "internalTrafficPolicy",
 };
 const serviceFields = (service: string, without: readonly string[] = []) =>
   Object.entries(SERVICE_READ)

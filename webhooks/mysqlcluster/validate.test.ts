@@ -57,7 +57,9 @@ const rows: Row[] = [
   {
     name: "reports every problem of a restored two-member group on an unsupported series",
     next: shop({
-      ...{ topology: "group", instances: 2, version: "8.4" },
+      topology: "group",
+      instances: 2,
+      version: "8.4",
       bootstrap: { restore: { backup: "nightly" } },
     }),
     says: [

@@ -8,7 +8,9 @@ import { admission } from "./admission";
 type Member = NonNullable<MySQLClusterStatus["members"]>[number];
 
 const member = (name: string, role: Member["role"], volumeDeleted = false): Member => ({
-  ...{ name, role, ready: true },
+  name,
+  role,
+  ready: true,
   ...(volumeDeleted && { volumeDeleted }),
 });
 

@@ -6,7 +6,9 @@ import type { Reader } from "../common/reader";
 import { admission } from "./admission";
 
 const pool = (name: string, instances: number): MySQLReadPool => ({
-  ...{ apiVersion: API_VERSION, kind: "MySQLReadPool", metadata: { name: "shop-eu", namespace: "retail" } },
+  apiVersion: API_VERSION,
+  kind: "MySQLReadPool",
+  metadata: { name: "shop-eu", namespace: "retail" },
   spec: { cluster: "shop", pool: name, instances },
 });
 const metadata = { name: "shop", namespace: "retail" };

@@ -82,7 +82,10 @@ async function slowly(connectMs: number, answerMs: number): Promise<{ killed: bo
     return { ro: 0, semi: 1, offline: 0 };
   };
   const server = {
-    ...{ runningPid: 7, quiesced: false, armedWith: 1, limits: { readOnlyMs: 1_000 } },
+    runningPid: 7,
+    quiesced: false,
+    armedWith: 1,
+    limits: { readOnlyMs: 1_000 },
     options,
     session: () => ({
       open: () => after(connectMs),
@@ -117,7 +120,10 @@ async function afterQuiesce({ ro, states }: { readonly ro: number; readonly stat
   };
   const listed = states.map((State, Id) => ({ Id, User: "root", Command: "Query", State }));
   const server = {
-    ...{ runningPid: 7, quiesced: true, armedWith: 1, limits: { readOnlyMs: 1_000 } },
+    runningPid: 7,
+    quiesced: true,
+    armedWith: 1,
+    limits: { readOnlyMs: 1_000 },
     options,
     session: (purpose: string) => ({
       open: () => Promise.resolve(void said.push(`${purpose}: login`)),

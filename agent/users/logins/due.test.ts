@@ -2,7 +2,12 @@ import { expect, test } from "vitest";
 import { dueLogins, type Account } from "./due";
 
 const account = (values: Partial<Account>): Account => ({
-  ...{ user: "api", host: "%", hashes: ["h1"], bySocket: true, byNetwork: true, isFree: true },
+  user: "api",
+  host: "%",
+  hashes: ["h1"],
+  bySocket: true,
+  byNetwork: true,
+  isFree: true,
   ...values,
 });
 const local = { host: "localhost", byNetwork: false };

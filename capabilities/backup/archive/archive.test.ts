@@ -27,7 +27,9 @@ describe("archiver lifecycle", () => {
     await archived();
     const { clusterId } = w.cluster().status ?? {};
     expect(w.told()).toMatchObject({
-      ...{ clusterId, intervalMs: 30_000, keepMs: 7 * 86_400_000 },
+      clusterId,
+      intervalMs: 30_000,
+      keepMs: 7 * 86_400_000,
       store: { kind: "s3", bucket: "shop-mysql", prefix: "prod" },
       source: { host: "shop-primary.retail.svc", port: 3306 },
     });
@@ -107,7 +109,9 @@ describe("archiver permissions", () => {
 describe("archiver placement and store access", () => {
   const claim = (...accessModes: readonly string[]) =>
     w.kube.put({
-      ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", spec: { accessModes } },
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      spec: { accessModes },
       metadata: { name: "backups", namespace: "retail" },
     });
   const disk = { archive: { store: "disk" } };
@@ -130,9 +134,11 @@ describe("archiver placement and store access", () => {
     await archived(disk);
     const pod = (status: object) =>
       w.kube.put({
-        ...{ apiVersion: "v1", kind: "Pod" },
+        apiVersion: "v1",
+        kind: "Pod",
         metadata: {
-          ...{ name: "restore-x", namespace: "retail" },
+          name: "restore-x",
+          namespace: "retail",
           labels: { "porpoise.dev/cluster": "shop", "porpoise.dev/claim": "backups" },
         },
         status,

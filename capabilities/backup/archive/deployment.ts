@@ -86,7 +86,9 @@ export function deploymentOf(input: ArchiveInput, settings: Settings): Deploymen
     apiVersion: "apps/v1",
     kind: "Deployment",
     metadata: {
-      ...{ name: names.archive(c), namespace, labels: program.labels },
+      name: names.archive(c),
+      namespace,
+      labels: program.labels,
       ownerReferences: [ownerOf(cluster)],
     },
     spec: {
@@ -116,18 +118,24 @@ export function companionsOf(input: ArchiveInput, owner: Deployment, pods: reado
   const program = programOf(input);
   const { name, uid = "", namespace } = owner.metadata;
   const metadata = {
-    ...{ name: program.name, namespace, labels: program.labels },
+    name: program.name,
+    namespace,
+    labels: program.labels,
     ownerReferences: [{ apiVersion: owner.apiVersion, kind: owner.kind, name, uid }],
   };
   const group = "rbac.authorization.k8s.io";
   const own = accountOf(program) === program.name;
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata };
   const role = {
-    ...{ apiVersion: `${group}/v1`, kind: "Role", metadata },
+    apiVersion: `${group}/v1`,
+    kind: "Role",
+    metadata,
     rules: [{ apiGroups: [""], resources: ["pods"], resourceNames: pods, verbs: ["patch"] }],
   };
   const binding = {
-    ...{ apiVersion: `${group}/v1`, kind: "RoleBinding", metadata },
+    apiVersion: `${group}/v1`,
+    kind: "RoleBinding",
+    metadata,
     roleRef: { apiGroup: group, kind: "Role", name: program.name },
     subjects: [{ kind: "ServiceAccount", name: accountOf(program), namespace }],
   };

@@ -18,7 +18,9 @@ export function keepingOf({ cluster, now, observed }: KeepingFacts, archive: Fou
   const withData = (observed.instances ?? []).filter(({ wanted, kind }) => wanted && kind !== "witness");
   return keepingLogs({
     lagMs: lagMs(archive, backup, now),
-    ...{ intervalMs: archive.intervalMs, expireMs, before: backup?.keepingLogs ?? [] },
+    intervalMs: archive.intervalMs,
+    expireMs,
+    before: backup?.keepingLogs ?? [],
     members: withData.map((instance) => ({ name: instance.name, ...freeOf(instance) })),
   });
 }

@@ -32,7 +32,8 @@ interface Running extends Pick<FoundArchive, "state" | "trouble" | "asideFor" | 
 }
 
 export const ownDeployment = ({ name }: Pick<Context, "name">) => ({
-  ...{ apiVersion: "apps/v1", kind: "Deployment" },
+  apiVersion: "apps/v1",
+  kind: "Deployment",
   name: names.archive(name),
 });
 

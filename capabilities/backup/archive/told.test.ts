@@ -136,9 +136,14 @@ describe("the Recoverable condition", () => {
   });
   const jobPod = (nodeName: string) =>
     w.kube.put({
-      ...{ apiVersion: "v1", kind: "Pod", spec: { nodeName }, status: pending("True") },
+      apiVersion: "v1",
+      kind: "Pod",
+      spec: { nodeName },
+      status: pending("True"),
       metadata: {
-        ...{ name: "back-1-x", namespace: "retail", creationTimestamp: after(4 * MINUTE) },
+        name: "back-1-x",
+        namespace: "retail",
+        creationTimestamp: after(4 * MINUTE),
         labels: {
           "porpoise.dev/cluster": "shop",
           "porpoise.dev/claim": "backups",
@@ -206,8 +211,13 @@ describe("the Recoverable condition", () => {
     const pod = w.pod()!;
     w.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
     w.kube.put({
-      ...{ apiVersion: "v1", kind: "Event", type: "Warning", reason: "FailedMount", lastTimestamp: after(0) },
-      ...{ metadata: { name: "e", namespace: "retail" }, involvedObject: { uid: "pod-1" } },
+      apiVersion: "v1",
+      kind: "Event",
+      type: "Warning",
+      reason: "FailedMount",
+      lastTimestamp: after(0),
+      metadata: { name: "e", namespace: "retail" },
+      involvedObject: { uid: "pod-1" },
       message: 'MountVolume.SetUp failed: secret "backup-key" not found',
     } as KubeObject);
     await w.run();

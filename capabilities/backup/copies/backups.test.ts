@@ -315,7 +315,9 @@ describe("backups of a cluster that is not being reconciled", () => {
 describe("a backup to a MySQLBackupStore", () => {
   const store = (spec: object) =>
     w.kube.put({
-      ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore", spec },
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLBackupStore",
+      spec,
       metadata: { name: "shared", namespace: "platform" },
     });
   beforeEach(() => {
@@ -340,7 +342,9 @@ describe("a backup to a MySQLBackupStore", () => {
   test("uses a copy of the store's credentials that the Job owns", async () => {
     const data = { "any.json": btoa('{"type": "service_account"}') };
     w.kube.put({
-      ...{ apiVersion: "v1", kind: "Secret", data: { ...data, other: "aGk=" } },
+      apiVersion: "v1",
+      kind: "Secret",
+      data: { ...data, other: "aGk=" },
       metadata: { name: "keys", namespace: "platform" },
     });
     store({ gcs: { bucket: "all" }, secretName: "keys", allowedNamespaces: ["*"] });
@@ -358,11 +362,16 @@ test("never copies a ServiceAccount token as store credentials", async () => {
   w.serve(["shop-0", "shop-1", "shop-2"]);
   const type = "kubernetes.io/service-account-token";
   w.kube.put({
-    ...{ apiVersion: "v1", kind: "Secret", type, data: { token: "eA==" } },
+    apiVersion: "v1",
+    kind: "Secret",
+    type,
+    data: { token: "eA==" },
     metadata: { name: "admin-token", namespace: "platform" },
   });
   w.kube.put({
-    ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore", metadata: ref },
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLBackupStore",
+    metadata: ref,
     spec: { s3: { bucket: "all" }, secretName: "admin-token", allowedNamespaces: ["*"] },
   });
   w.ask("nightly");
@@ -405,7 +414,8 @@ test("reports NoStore in the Recoverable condition of a cluster without a store"
   w.kube.put(sample());
   await w.run();
   expect(w.condition("Recoverable")).toEqual({
-    ...{ status: "False", reason: "NoStore" },
+    status: "False",
+    reason: "NoStore",
     message:
       "No backup store is configured in spec.backup.stores, so the cluster cannot be backed up or restored.",
   });

@@ -216,7 +216,9 @@ async function proveSnapshot(
   const job = engineJob(
     { ...input, config },
     {
-      ...{ cluster, settings, resources: BACKING_UP },
+      cluster,
+      settings,
+      resources: BACKING_UP,
       ...podOfJobs(cluster),
       data: await passingVolume(kube, snapshot, { name: "scratch", storageClass: storageClassName }),
       dataPath: BACKUP_PATHS.scratch,
@@ -284,7 +286,11 @@ function inputOf(context: Context, backup: MySQLBackup, { place, source, path }:
     ...(encryption && { key: `${BACKUP_PATHS.key}/key` }),
     ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
     ...(parallel > 1 && { parallel }),
-    ...{ cluster: c, namespace, clusterId, backup: backup.metadata.name, path },
+    cluster: c,
+    namespace,
+    clusterId,
+    backup: backup.metadata.name,
+    path,
     source: { instance, host: instanceHost(c, instance, namespace), port, serves },
     account: BACKUP_PATHS.account,
     tls: BACKUP_PATHS.tls,
@@ -300,7 +306,9 @@ function inputOf(context: Context, backup: MySQLBackup, { place, source, path }:
       [ANNOTATION.generation]: String(cluster.metadata.generation),
     },
     owner: ownerFor(backup, cluster),
-    ...{ command: COMMANDS[methodOf(backup)], config, store: place },
+    command: COMMANDS[methodOf(backup)],
+    config,
+    store: place,
     deadlineSeconds: Math.ceil(deadlineMs(backup, cluster) / 1_000),
   };
 }
@@ -312,7 +320,9 @@ function copyJob(
 ) {
   const instance = observed.instances?.find((one) => one.name === source.name);
   return engineJob(input, {
-    ...{ cluster, settings, resources: BACKING_UP },
+    cluster,
+    settings,
+    resources: BACKING_UP,
     ...podOfJobs(cluster),
     data: scratchVolume(cluster, instance, storageClass),
     dataPath: BACKUP_PATHS.scratch,

@@ -140,7 +140,9 @@ test("counts all of a cluster's backups until its cluster ID is known", () => {
   const book = new BackupBook();
   const backup = (name: string, path: string) =>
     ({
-      ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackup", spec: { cluster: "shop" } },
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLBackup",
+      spec: { cluster: "shop" },
       metadata: { name, namespace: "retail" },
       status: { phase: "Succeeded", path, endTime: "2026-11-21T12:00:00Z" },
     }) as const;

@@ -108,7 +108,10 @@ test.each<[string, string, MySQLBackup["spec"]]>([
   deleteIt();
   const labels = { "porpoise.dev/final-backup-of": w.cluster().metadata.uid ?? "" };
   w.kube.put({
-    ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackup", spec, status: { phase: "Succeeded" } },
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLBackup",
+    spec,
+    status: { phase: "Succeeded" },
     metadata: { name, namespace: "retail", uid: "x", labels },
   });
   await w.run();

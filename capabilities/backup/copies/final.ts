@@ -139,7 +139,9 @@ export function finalBackupFindings({
   const wayOut = "Set spec.deletion.finalBackup: false to delete the cluster without a backup.";
   return [
     {
-      ...{ type: isStuck ? "Stalled" : "Reconciling", status: "True", reason: "FinalBackup" },
+      type: isStuck ? "Stalled" : "Reconciling",
+      status: "True",
+      reason: "FinalBackup",
       message: `${what.slice(0, 3_900)} ${wayOut}`,
     },
   ];

@@ -162,14 +162,14 @@ async function removeRest({ store, cluster, settings }: Follower, backup: MySQLB
   if (path === undefined || "waitsFor" in place) return;
   const config: StoreJobConfig = { store: configOf(place.place), path };
   const input: JobInput = {
-    ...{
-      name: `${jobOf(backup, namespace).name}-rest${numberOf(backup)}`,
-      namespace,
-      labels: clusterLabels(c, "cleaning"),
-    },
+    name: `${jobOf(backup, namespace).name}-rest${numberOf(backup)}`,
+    namespace,
+    labels: clusterLabels(c, "cleaning"),
     owner: ownerFor(backup, cluster),
     command: "delete",
-    ...{ config, store: place, deadlineSeconds: CLEANING_SECONDS },
+    config,
+    store: place,
+    deadlineSeconds: CLEANING_SECONDS,
   };
   await ensureJob(kube, storeJob(input, settings), input).catch((error: unknown) =>
     log?.warn(

@@ -69,7 +69,9 @@ function inBrief(object: MySQLBackup): MySQLBackup {
   const { cluster, clusterNamespace, expires, deletionPolicy, databases } = spec;
   const named = { cluster, ...(clusterNamespace !== undefined && { clusterNamespace }) };
   return {
-    ...{ apiVersion, kind, metadata },
+    apiVersion,
+    kind,
+    metadata,
     spec: {
       ...named,
       ...(expires !== undefined && { expires }),

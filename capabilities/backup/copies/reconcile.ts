@@ -57,7 +57,10 @@ function followerOf({ context, store, known }: Work): Follower {
   const { cluster, settings, observed, clusterId } = context;
   const { instances, exchange } = observed;
   return {
-    ...{ store, cluster, settings, book: known.book },
+    store,
+    cluster,
+    settings,
+    book: known.book,
     present: { clusterId, ...(exchange && { exchange }) },
     ...(instances && { instances }),
   };

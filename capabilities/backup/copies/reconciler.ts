@@ -22,7 +22,9 @@ export const openBackupsBy = (
 ): OpenRecords<MySQLBackup> => new OpenRecords(BACKUPS, isAdmitted);
 
 const CLAIMS: Right = {
-  ...{ apiVersion: "v1", kinds: ["PersistentVolumeClaim"], verbs: ["get"] },
+  apiVersion: "v1",
+  kinds: ["PersistentVolumeClaim"],
+  verbs: ["get"],
   why: "finds the CSI driver that snapshots an instance's volume",
 };
 

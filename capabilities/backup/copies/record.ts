@@ -79,7 +79,11 @@ export function begun(
   const message = copies({ source, location, ...named });
   return {
     ...status,
-    ...{ phase: "Pending", path, location, source, ...named },
+    phase: "Pending",
+    path,
+    location,
+    source,
+    ...named,
     store: store as unknown as Readonly<Record<string, unknown>>,
     startTime: rfc3339(now),
     observedGeneration: metadata.generation,
@@ -134,7 +138,9 @@ export function succeeded(backup: MySQLBackup, result: GoodResult, now: Date): M
     ...status,
     phase: "Succeeded",
     ...(gtids !== undefined && gtids.length <= GTIDS_MAX && { gtid: gtids }),
-    ...{ version: version.slice(0, 64), dataSize: formatQuantity(dataBytes), verified: !isDump },
+    version: version.slice(0, 64),
+    dataSize: formatQuantity(dataBytes),
+    verified: !isDump,
     // The storage provider does not report how much space a snapshot uses.
     ...(method !== "snapshot" && { size }),
     endTime: rfc3339(ended),
@@ -185,7 +191,9 @@ export function toRetry(backup: MySQLBackup, message: string, now: Date): MySQLB
   const queued = under(status, { reason: "Queued", message: `${error} Retrying at ${retryAt}.` }, now);
   return {
     ...status,
-    ...{ phase: "Pending", failures: failures + 1, retryAt },
+    phase: "Pending",
+    failures: failures + 1,
+    retryAt,
     observedGeneration: backup.metadata.generation,
     conditions: said({ conditions: queued }, [attemptError(error)], now),
   };

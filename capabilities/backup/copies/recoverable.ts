@@ -6,7 +6,9 @@ import type { EndedBackup, Summary } from "../../run/observedBackups";
 import { ensureFullStop } from "../jobs/progress";
 
 const UNKNOWN: Finding = {
-  ...{ type: "Recoverable", status: "Unknown", reason: GOOD },
+  type: "Recoverable",
+  status: "Unknown",
+  reason: GOOD,
   message: "The controller has not loaded this cluster's backups yet.",
 };
 

@@ -137,11 +137,9 @@ test("cancels a running backup that is deleted, and deletes its partial data", a
 describe("deleting a backup of a cluster in another namespace", () => {
   const clusterWith = (allowedNamespaces: string[]) =>
     w.kube.put({
-      ...{
-        apiVersion: "porpoise.dev/v1",
-        kind: "MySQLCluster",
-        metadata: { name: "shop", namespace: "retail" },
-      },
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLCluster",
+      metadata: { name: "shop", namespace: "retail" },
       spec: { backup: STORES, allowedNamespaces },
     } as KubeObject);
 

@@ -51,9 +51,13 @@ export function inputOf(backup: Backup, store: FoundPlace, path: string): Omit<J
   const namespace = clusterNamespaceOf(backup);
   const config: StoreJobConfig = { store: configOf(store.place), path };
   return {
-    ...{ name: `${jobOf(backup, namespace).name}-data`, namespace },
+    name: `${jobOf(backup, namespace).name}-data`,
+    namespace,
     labels: { [LABEL.managedBy]: MANAGER, [LABEL.component]: "cleaning" },
-    ...{ command: "delete", config, store, deadlineSeconds: CLEANING_SECONDS },
+    command: "delete",
+    config,
+    store,
+    deadlineSeconds: CLEANING_SECONDS,
   };
 }
 

@@ -14,9 +14,13 @@ const schedule = (
   spec: Partial<MySQLBackupScheduleSpec> = {},
   status: MySQLBackupSchedule["status"] = { observedGeneration: 1, nextRun: "2026-11-21T02:30:00Z" },
 ): MySQLBackupSchedule => ({
-  ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackupSchedule" },
+  apiVersion: "porpoise.dev/v1",
+  kind: "MySQLBackupSchedule",
   metadata: {
-    ...{ name: "nightly", namespace: "retail", uid: "s1", generation: 1 },
+    name: "nightly",
+    namespace: "retail",
+    uid: "s1",
+    generation: 1,
     creationTimestamp: "2026-11-01T00:00:00Z",
   },
   spec: { cluster: "shop", schedule: "30 2 * * *", ...spec },
@@ -27,7 +31,9 @@ const made = (day: number, phase = "Succeeded"): MySQLBackup => {
   const time = `${date}T02:30:05Z`;
   const ended = phase === "Succeeded" || phase === "Failed";
   return {
-    ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackup", spec: { cluster: "shop" } },
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLBackup",
+    spec: { cluster: "shop" },
     metadata: {
       name: `nightly-${date.replaceAll("-", "")}0230`,
       namespace: "retail",
@@ -259,7 +265,8 @@ describe("the schedule controller", () => {
     const message = "Failed to create MySQLBackup nightly-202611210230: create: spec.store: no";
     expect(w.events("Failed")).toEqual([message]);
     expect(stored().status).toMatchObject({
-      ...{ phase: "Failed", nextRun: "2026-11-22T02:30:00Z" },
+      phase: "Failed",
+      nextRun: "2026-11-22T02:30:00Z",
       conditions: [{ message }, { type: "Stalled", status: "True", message }],
     });
   });

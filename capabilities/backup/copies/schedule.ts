@@ -45,7 +45,9 @@ export function decideSchedule(
     remove,
     ...(run?.make && { make: run.make }),
     status: statusOf(schedule, {
-      ...{ own, next, now },
+      own,
+      next,
+      now,
       ...(run?.make && { lastRun: due }),
       ...(run?.event && { leftOut: ` ${run.event.message}` }),
     }),

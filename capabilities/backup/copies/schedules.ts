@@ -80,11 +80,15 @@ export class Schedules {
     if (fault)
       return this.write(schedule, stalledStatus(schedule, { message: textOf(schedule, fault) }, now));
     const own = await kube.list<MySQLBackup & KubeObject>({
-      ...{ apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace, labels: { [LABEL.schedule]: name } },
+      apiVersion: API_VERSION,
+      kind: MYSQLBACKUP_KIND,
+      namespace,
+      labels: { [LABEL.schedule]: name },
       trim: (object) => BACKUPS.trim(object) as KubeObject,
     });
     const { make, remove, status, events } = decideSchedule(schedule, own, {
-      ...{ clock: clockOf(schedule.spec), now },
+      clock: clockOf(schedule.spec),
+      now,
       ...(this.isNeeded && { isNeeded: this.isNeeded }),
     });
     const refusal = make && (await this.make(make));

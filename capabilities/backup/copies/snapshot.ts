@@ -64,7 +64,9 @@ type Claim = Built<V1PersistentVolumeClaim>;
 
 export const claimIn = ({ kube, namespace }: Context, instance: string): Promise<Claim | undefined> =>
   kube.get<Claim>({
-    ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", namespace },
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    namespace,
     name: names.dataVolume(instance),
   });
 
@@ -99,7 +101,9 @@ export async function takeSnapshot(
   await kube.create({
     ...SNAPSHOT,
     metadata: {
-      ...{ name: snapshotOf(backup), namespace, annotations: UNPRUNED },
+      name: snapshotOf(backup),
+      namespace,
+      annotations: UNPRUNED,
       // The snapshot has no owner, because every backup outlives its cluster.
       labels: { ...clusterLabels(cluster, "backup"), [LABEL.member]: instance },
     },

@@ -11,7 +11,11 @@ const one = (
   status: Partial<MemberStatus> | null = {},
   more: Partial<ObservedInstance> = {},
 ): ObservedInstance => ({
-  ...{ name, kind: "voter", group: "", wanted: true, pod: { uid: `uid-${name}`, terminating: false } },
+  name,
+  kind: "voter",
+  group: "",
+  wanted: true,
+  pod: { uid: `uid-${name}`, terminating: false },
   ...(status && { member: member(name, status) }),
   ...more,
 });

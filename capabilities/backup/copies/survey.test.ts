@@ -8,7 +8,8 @@ let w: PlayedBackups;
 beforeEach(async () => {
   w = new PlayedBackups();
   w.kube.put({
-    ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore" },
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLBackupStore",
     metadata: { name: "main", namespace: "platform", uid: "abcdef01-2", generation: 1 },
     spec: { s3: { bucket: "all", prefix: "prod" }, secretName: "keys", allowedNamespaces: ["*"] },
   } as never);

@@ -64,7 +64,9 @@ async function look(
     namespace: metadata.namespace,
     labels: { [LABEL.managedBy]: MANAGER, [LABEL.component]: "survey" },
     owner: { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" },
-    ...{ command: "list", config, deadlineSeconds: DEADLINE_SECONDS },
+    command: "list",
+    config,
+    deadlineSeconds: DEADLINE_SECONDS,
     store: await withClaim(kube, { place }, metadata.namespace),
   };
   const seen = await lookAtStore({ kube, settings, now }, input);
@@ -110,7 +112,11 @@ export function surveyed(
     const size = formatQuantity(bytes);
     const message = `${location} contains ${formatCount(backups, "backup")} and uses ${size} in total.`;
     return {
-      ...{ ...known, phase: "Ready", backups, size, checkedAt: rfc3339(now) },
+      ...known,
+      phase: "Ready",
+      backups,
+      size,
+      checkedAt: rfc3339(now),
       ...told({ status: "True", reason: GOOD, message }),
     };
   }
@@ -118,7 +124,9 @@ export function surveyed(
     const detail = seen.reason === "DeadlineExceeded" ? saidIn(status) : "";
     const message = `Failed to check ${location}: ${seen.why}${detail}`;
     return {
-      ...{ ...known, phase: "Unreachable", checkedAt: rfc3339(now) },
+      ...known,
+      phase: "Unreachable",
+      checkedAt: rfc3339(now),
       ...told({ status: "False", reason: "Unreachable", message }),
     };
   }

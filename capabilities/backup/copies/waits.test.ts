@@ -195,8 +195,11 @@ describe("a blocked MySQLBackup", () => {
   test("uses a scratch StorageClass that deletes volumes even when the data volumes are retained", async () => {
     const storageClass = (name: string, reclaimPolicy: string) =>
       w.kube.put({
-        ...{ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name } },
-        ...{ provisioner: "ebs.csi.aws.com", reclaimPolicy },
+        apiVersion: "storage.k8s.io/v1",
+        kind: "StorageClass",
+        metadata: { name },
+        provisioner: "ebs.csi.aws.com",
+        reclaimPolicy,
       });
     storageClass("keep", "Retain");
     storageClass("gp3", "Delete");
@@ -225,7 +228,9 @@ describe("a MySQLBackupStore", () => {
   const status = () => (w.kube.find("MySQLBackupStore retail/main") as unknown as MySQLBackupStore).status;
   const make = (): void =>
     w.kube.put({
-      ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore", spec: { gcs: { bucket: "all" } } },
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLBackupStore",
+      spec: { gcs: { bucket: "all" } },
       metadata: { name: "main", namespace: "retail", uid: "abcdef01-2", generation: 1 },
     });
 
@@ -264,7 +269,8 @@ describe("a MySQLBackupSchedule", () => {
   };
   const schedule = (spec: object = {}): void =>
     w.kube.put({
-      ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackupSchedule" },
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLBackupSchedule",
       metadata: { name: "hourly", namespace: "retail", uid: "s", generation: 1 },
       spec: { cluster: "shop", schedule: "0 * * * *", ...spec },
     });

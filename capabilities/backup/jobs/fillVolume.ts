@@ -73,7 +73,9 @@ const BEGUN = "begun";
 export type Volume = "none" | "foreign" | "begun" | "filled";
 
 export const volumeRef = ({ namespace }: Pick<Context, "namespace">, instance: string): Ref => ({
-  ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", namespace },
+  apiVersion: "v1",
+  kind: "PersistentVolumeClaim",
+  namespace,
   name: names.dataVolume(instance),
 });
 
@@ -88,7 +90,8 @@ type JobIdentity = Pick<JobInput, "name" | "namespace" | "labels">;
 
 export const jobOf = ({ cluster, name, namespace }: Context, { job, purpose }: Target): JobIdentity => ({
   name: jobName({ name: job, uid: cluster.metadata.uid }),
-  ...{ namespace, labels: clusterLabels(name, purpose) },
+  namespace,
+  labels: clusterLabels(name, purpose),
 });
 
 /** Creates the Job or checks it once. Call this only for a volume whose state is "none" or "begun". */
@@ -114,10 +117,14 @@ async function beginJob(context: Context, target: Target, filling: Filling): Pro
     ...jobOf(context, target),
     annotations: { [ANNOTATION.generation]: target.version },
     owner: { ...ownerOf(context.cluster), controller: false, blockOwnerDeletion: false },
-    ...{ command, config, store, deadlineSeconds: DEADLINE_SECONDS },
+    command,
+    config,
+    store,
+    deadlineSeconds: DEADLINE_SECONDS,
   };
   const job = engineJob(input, {
-    ...{ cluster: withImage(cluster, filling.image), settings },
+    cluster: withImage(cluster, filling.image),
+    settings,
     // The volume's node must also have capacity for the instance.
     resources: limited(resources(cluster)),
     ...(affinity && { affinity }),
@@ -182,7 +189,8 @@ async function removeBegun(context: Context, instance: string): Promise<void> {
 }
 
 const underWay = (seen: Parameters<typeof jobWay>[0], doing: string): FillProgress => ({
-  ...{ is: "under way", message: jobWay(seen, doing) },
+  is: "under way",
+  message: jobWay(seen, doing),
   ...(seen.is === "waiting" && seen.isHindered && { isHindered: true }),
 });
 

@@ -6,7 +6,8 @@ import type { Job } from "./jobs";
 import { seenJob } from "./seen";
 
 const job = {
-  ...{ apiVersion: "batch/v1", kind: "Job" },
+  apiVersion: "batch/v1",
+  kind: "Job",
   metadata: { name: "one-a1", namespace: "retail", uid: "job" },
   spec: {
     template: {
@@ -21,9 +22,13 @@ const job = {
   },
 } as unknown as Job;
 const pod = (status: object): Pod => ({
-  ...{ apiVersion: "v1", kind: "Pod", status: { phase: "Pending", ...status } },
+  apiVersion: "v1",
+  kind: "Pod",
+  status: { phase: "Pending", ...status },
   metadata: {
-    ...{ name: "one-a1-x", namespace: "retail", uid: "pod" },
+    name: "one-a1-x",
+    namespace: "retail",
+    uid: "pod",
     ownerReferences: [{ apiVersion: "batch/v1", kind: "Job", name: "one-a1", uid: "job" }],
   },
 });
@@ -40,7 +45,12 @@ const said = (
   about: object = { uid: "pod" },
   type = "Warning",
 ): ToldEvent => ({
-  ...{ apiVersion: "v1", kind: "Event", type, reason, message, involvedObject: about },
+  apiVersion: "v1",
+  kind: "Event",
+  type,
+  reason,
+  message,
+  involvedObject: about,
   metadata: { name: `e${++count}`, namespace: "retail" },
   lastTimestamp: new Date(Date.UTC(2026, 10, 21, 12, 0, count)).toISOString(),
 });

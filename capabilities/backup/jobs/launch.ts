@@ -19,8 +19,10 @@ type Input = Pick<JobInput, "name" | "namespace" | "store">;
 const LABELS = { [LABEL.managedBy]: MANAGER };
 
 const jobRef = ({ name, namespace }: Pick<JobInput, "name" | "namespace">) => ({
-  ...{ apiVersion: "batch/v1", kind: "Job" },
-  ...{ name, namespace },
+  apiVersion: "batch/v1",
+  kind: "Job",
+  name,
+  namespace,
 });
 
 /** Returns undefined if the Job does not exist. */
@@ -36,7 +38,9 @@ export const podsOf = (
   { name, namespace, labels }: Pick<JobInput, "name" | "namespace" | "labels">,
 ): Promise<Pod[]> =>
   kube.list<Pod>({
-    ...{ apiVersion: "v1", kind: "Pod", namespace },
+    apiVersion: "v1",
+    kind: "Pod",
+    namespace,
     labels: { ...labels, "batch.kubernetes.io/job-name": name },
   });
 
@@ -94,11 +98,15 @@ export async function grantProgress(
   const metadata = { name, namespace, labels: LABELS };
   const group = "rbac.authorization.k8s.io";
   const role = {
-    ...{ apiVersion: `${group}/v1`, kind: "Role", metadata },
+    apiVersion: `${group}/v1`,
+    kind: "Role",
+    metadata,
     rules: [{ apiGroups: [""], resources: ["pods"], resourceNames: [pod.metadata.name], verbs: ["patch"] }],
   };
   const binding = {
-    ...{ apiVersion: `${group}/v1`, kind: "RoleBinding", metadata },
+    apiVersion: `${group}/v1`,
+    kind: "RoleBinding",
+    metadata,
     roleRef: { apiGroup: group, kind: "Role", name },
     subjects: [
       {
@@ -112,7 +120,8 @@ export async function grantProgress(
 }
 
 const account = ({ name, namespace }: Input): KubeObject => ({
-  ...{ apiVersion: "v1", kind: "ServiceAccount" },
+  apiVersion: "v1",
+  kind: "ServiceAccount",
   metadata: { name, namespace, labels: LABELS },
 });
 

@@ -81,7 +81,10 @@ export function configOf({ secretName, s3, gcs, azure, pvc }: StorePlace): Store
   if (s3) {
     const { bucket, prefix = "", region, endpoint, pathStyle, caSecretName } = s3;
     return {
-      ...{ kind: "s3", bucket, prefix: joinPath(prefix), ...credentials },
+      kind: "s3",
+      bucket,
+      prefix: joinPath(prefix),
+      ...credentials,
       ...(region !== undefined && { region }),
       ...(endpoint !== undefined && { endpoint }),
       ...(pathStyle === true && { pathStyle }),

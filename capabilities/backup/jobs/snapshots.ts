@@ -17,21 +17,23 @@ const CLASS = { apiVersion: `${GROUP}/v1`, kind: "VolumeSnapshotClass" } as cons
 
 /** For reconcilers that create volumes from snapshots. */
 export const READ_SNAPSHOTS: Right = {
-  ...{ apiVersion: SNAPSHOT.apiVersion, kinds: [SNAPSHOT.kind], verbs: ["get"] },
+  apiVersion: SNAPSHOT.apiVersion,
+  kinds: [SNAPSHOT.kind],
+  verbs: ["get"],
   why: "finds the snapshot that a volume is restored from",
 };
 
 export const TAKE_SNAPSHOTS: readonly Right[] = [
   {
-    ...{
-      apiVersion: SNAPSHOT.apiVersion,
-      kinds: [SNAPSHOT.kind],
-      verbs: ["get", "list", "create", "delete"],
-    },
+    apiVersion: SNAPSHOT.apiVersion,
+    kinds: [SNAPSHOT.kind],
+    verbs: ["get", "list", "create", "delete"],
     why: "takes backups with method snapshot and checks that they still exist",
   },
   {
-    ...{ apiVersion: CLASS.apiVersion, kinds: [CLASS.kind], verbs: ["list"] },
+    apiVersion: CLASS.apiVersion,
+    kinds: [CLASS.kind],
+    verbs: ["list"],
     why: "finds the snapshot class for a volume's CSI driver",
   },
 ];

@@ -82,17 +82,25 @@ async function beginLoading(
   const room = leastRoom(instances);
   const config: DatabasesConfig = {
     ...restoreConfigOf(context, restore, source),
-    ...{ data: BACKUP_PATHS.scratch, login: BACKUP_PATHS.login, id: restoreId(restore.metadata.uid ?? "") },
+    data: BACKUP_PATHS.scratch,
+    login: BACKUP_PATHS.login,
+    id: restoreId(restore.metadata.uid ?? ""),
     databases: restore.spec.databases ?? [],
     ...(room && { room }),
   };
   const input: JobInput = {
-    ...{ ...at, owner: ownerFor(restore, cluster), command: "databases", config, store: source.place },
+    ...at,
+    owner: ownerFor(restore, cluster),
+    command: "databases",
+    config,
+    store: source.place,
     deadlineSeconds: DEADLINE_SECONDS,
   };
   const [largest] = [...instances].sort((a, b) => usedBytes(b) - usedBytes(a));
   const job = engineJob(input, {
-    ...{ cluster, settings, resources: COPYING },
+    cluster,
+    settings,
+    resources: COPYING,
     data: scratchVolume(cluster, largest, await findScratchClass(kube, cluster)),
     dataPath: BACKUP_PATHS.scratch,
     secrets: [...keySecret(cluster), ...loginSecret(restore), ...(await snapshotOfSource(context, source))],

@@ -33,7 +33,9 @@ const EXCHANGE_STORE = { place: {} };
 
 const jobOf = ({ name, namespace }: Context, { metadata }: MySQLRestore, step: Step) => ({
   name: jobName({ name: `${step.toLowerCase()}-${metadata.name}`, uid: metadata.uid ?? "" }),
-  ...{ namespace, labels: clusterLabels(name, "restore"), store: EXCHANGE_STORE },
+  namespace,
+  labels: clusterLabels(name, "restore"),
+  store: EXCHANGE_STORE,
 });
 
 /** Checks the step's Job, and creates it if it is missing. A failed Job is recreated after a delay. */
@@ -48,11 +50,17 @@ async function makeStep(context: Context, restore: MySQLRestore, step: Step): Pr
   const id = restoreId(restore.metadata.uid ?? "");
   const config: ExchangeConfig = { step, id, login: BACKUP_PATHS.login };
   const input: JobInput = {
-    ...{ ...at, config, command: "exchange", deadlineSeconds: DEADLINE_SECONDS },
+    ...at,
+    config,
+    command: "exchange",
+    deadlineSeconds: DEADLINE_SECONDS,
     owner: ownerFor(restore, cluster),
   };
   const job = engineJob(input, {
-    ...{ cluster, settings, resources: EXCHANGING, secrets: loginSecret(restore) },
+    cluster,
+    settings,
+    resources: EXCHANGING,
+    secrets: loginSecret(restore),
     data: { name: "scratch", emptyDir: {} },
     dataPath: BACKUP_PATHS.scratch,
   });

@@ -20,7 +20,10 @@ const KEYS = ["username", "password", "host", "port", "ca.crt"];
 type NamespaceAccess = Pick<Context, "kube" | "namespace">;
 
 const refOf = ({ namespace }: Pick<Context, "namespace">, { metadata }: MySQLRestore): Ref => ({
-  ...{ apiVersion: API_VERSION, kind: MYSQLUSER_KIND, namespace, name: jobName(metadata) },
+  apiVersion: API_VERSION,
+  kind: MYSQLUSER_KIND,
+  namespace,
+  name: jobName(metadata),
 });
 
 /**
@@ -35,7 +38,8 @@ export async function ensureLogin(context: Context, restore: MySQLRestore): Prom
   if (!user) {
     const { apiVersion, kind, ...at } = ref;
     const metadata = {
-      ...{ ...at, labels: clusterLabels(clusterName, "restore") },
+      ...at,
+      labels: clusterLabels(clusterName, "restore"),
       ownerReferences: [ownerFor(restore, cluster)],
     };
     const name = `restore-${restoreId(uid)}`;

@@ -162,7 +162,8 @@ export function restoreConfigOf(
 ): Omit<RestoreConfig, "data"> {
   const { encryption, rateLimit } = cluster.spec.backup ?? {};
   return {
-    ...{ store: configOf(place.place), path },
+    store: configOf(place.place),
+    path,
     ...(encryption && { key: `${BACKUP_PATHS.key}/key` }),
     ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
     ...(to && { to }),
@@ -197,20 +198,17 @@ async function beginBeside(
   const input: JobInput = {
     ...at,
     owner: ownerFor(restore, cluster),
-    ...{
-      command: cloning ? "clone" : "restore",
-      config,
-      store: source.place,
-      deadlineSeconds: DEADLINE_SECONDS,
-    },
+
+    command: cloning ? "clone" : "restore",
+    config,
+    store: source.place,
+    deadlineSeconds: DEADLINE_SECONDS,
   };
   const job = engineJob(input, {
-    ...{
-      cluster: withImage(cluster, cloning?.image),
-      settings,
-      resources: COPYING,
-      affinity: besideInstance(name, instance),
-    },
+    cluster: withImage(cluster, cloning?.image),
+    settings,
+    resources: COPYING,
+    affinity: besideInstance(name, instance),
     data: { name: "data", persistentVolumeClaim: { claimName: names.dataVolume(instance) } },
     dataPath: POD_PATHS.data,
     secrets: cloning?.secrets ?? [...keySecret(cluster), ...(await snapshotOfSource(context, source))],

@@ -133,7 +133,8 @@ async function takeStep(work: Work, restore: MySQLRestore, step: SwapStep): Prom
   if (work.closing && (step.do === "close" || step.do === "takeBack")) {
     const { instance } = restore.status ?? {};
     work.closing.exchange = {
-      ...{ name: restore.metadata.name, closed: true },
+      name: restore.metadata.name,
+      closed: true,
       ...(instance !== undefined && { keptOn: instance }),
     };
   }

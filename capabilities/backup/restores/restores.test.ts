@@ -111,7 +111,9 @@ describe("preparing an in-place restore", () => {
   test("names the origin of a backup from another cluster", async () => {
     const store = STORES.stores?.[0];
     w.kube.put({
-      ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackup", spec: { cluster: "again" } },
+      apiVersion: "porpoise.dev/v1",
+      kind: "MySQLBackup",
+      spec: { cluster: "again" },
       metadata: { name: "before", namespace: "retail" },
       status: { phase: "Succeeded", path: "5e0c/base/x", store },
     });

@@ -171,7 +171,7 @@ describe("a MySQLRestore", () => {
 describe("a new cluster", () => {
   const restored = { backup: STORES, bootstrap: { restore: { store: "main", path: "5e0c/base/x" } } };
   const ofSql: MySQLClusterSpec = { bootstrap: { init: { sqlFrom: [{ configMap: "schema" }] } } };
-  const schema = { ...{ apiVersion: "v1", kind: "ConfigMap" }, data: { "1.sql": "SELECT 1" } };
+  const schema = { apiVersion: "v1", kind: "ConfigMap", data: { "1.sql": "SELECT 1" } };
   const create = async (spec: MySQLClusterSpec): Promise<void> => {
     const cluster = sample(spec);
     const creationTimestamp = new Date(w.nowMs).toISOString();

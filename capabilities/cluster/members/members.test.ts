@@ -6,7 +6,9 @@ import type { ObservedInstance } from "../instance";
 import { membersFrom } from "./members";
 
 const knows = (...names: string[]): MemberStatus["configuration"] => ({
-  ...{ term: 3, version: 1, k: 1 },
+  term: 3,
+  version: 1,
+  k: 1,
   voters: names.map((name) => `${name}.1`),
   witnesses: names.filter((name) => name === "witness").map((name) => `${name}.1`),
 });

@@ -6,13 +6,18 @@ import { hardened, podSecurity } from "./security";
 
 const build = (options: PodOptions, more: Partial<PodRecipe> = {}) =>
   buildPod({
-    ...{ settings, metadata: {} },
+    settings,
+    metadata: {},
     recipe: {
       graceSeconds: 10,
       options,
       container: {
-        ...{ name: "mysql", runsOn: "engine", program: { bundle: "supervisor.js" } },
-        ...{ env: [{ name: "OURS", value: "1" }], resources: {}, volumes: [] },
+        name: "mysql",
+        runsOn: "engine",
+        program: { bundle: "supervisor.js" },
+        env: [{ name: "OURS", value: "1" }],
+        resources: {},
+        volumes: [],
       },
       ...more,
     },
@@ -22,8 +27,14 @@ const tail = { name: "tail", image: "busybox" };
 
 test("leaves the pod identical when the additions are empty", () => {
   const none = {
-    ...{ sidecars: [], initContainers: [], volumes: [], volumeMounts: [], envFrom: [], lifecycle: {} },
-    ...{ securityContext: {}, containerSecurityContext: {} },
+    sidecars: [],
+    initContainers: [],
+    volumes: [],
+    volumeMounts: [],
+    envFrom: [],
+    lifecycle: {},
+    securityContext: {},
+    containerSecurityContext: {},
   };
   expect(JSON.stringify(build(none))).toBe(JSON.stringify(build({})));
 });
@@ -43,7 +54,8 @@ test("uses native sidecars in a pod that runs to completion", () => {
 
 test("overrides the default pod and container settings field by field", () => {
   const spec = build({
-    ...{ runtimeClassName: "kata", dnsConfig: { searches: ["corp"] } },
+    runtimeClassName: "kata",
+    dnsConfig: { searches: ["corp"] },
     securityContext: { fsGroup: 1000, supplementalGroups: [4] },
     containerSecurityContext: { readOnlyRootFilesystem: false },
     lifecycle: { preStop: { sleep: { seconds: 5 } } },
@@ -51,7 +63,8 @@ test("overrides the default pod and container settings field by field", () => {
     volumeMounts: [{ name: "certs", mountPath: "/certs" }],
   });
   expect(spec).toMatchObject({
-    ...{ runtimeClassName: "kata", dnsConfig: { searches: ["corp"] } },
+    runtimeClassName: "kata",
+    dnsConfig: { searches: ["corp"] },
     securityContext: { ...podSecurity, fsGroup: 1000, supplementalGroups: [4] },
   });
   expect(spec.volumes?.at(-1)).toEqual({ name: "certs" });
@@ -87,17 +100,23 @@ test("prevents envFrom from setting the agent's Node.js options", () => {
 
 test("omits values that Kubernetes drops, so that they are not reapplied forever", () => {
   const sidecar = {
-    ...{ ...tail, tty: false, command: null, env: [{ name: "EMPTY", value: "" }] },
+    ...tail,
+    tty: false,
+    command: null,
+    env: [{ name: "EMPTY", value: "" }],
     ports: [{ containerPort: 80, hostPort: 0 }],
     livenessProbe: { exec: { command: ["true"] }, initialDelaySeconds: 0 },
     volumeMounts: [{ name: "x", mountPath: "/x", readOnly: false }],
   };
   const [, built] = build({ sidecars: [sidecar] }).containers;
   const stored = {
-    ...{ ...tail, env: [{ name: "EMPTY" }], ports: [{ containerPort: 80, protocol: "TCP" }] },
+    ...tail,
+    env: [{ name: "EMPTY" }],
+    ports: [{ containerPort: 80, protocol: "TCP" }],
     livenessProbe: { exec: { command: ["true"] }, timeoutSeconds: 1 },
     volumeMounts: [{ name: "x", mountPath: "/x" }],
-    ...{ securityContext: restricted, terminationMessagePath: "/dev/termination-log" },
+    securityContext: restricted,
+    terminationMessagePath: "/dev/termination-log",
   };
   expect(holds(stored, built)).toBe(true);
 });

@@ -5,8 +5,12 @@
 
 /** Kubernetes omits these fields when they have these values. */
 const NOTHING: Readonly<Record<string, unknown>> = {
-  ...{ readOnly: false, stdin: false, stdinOnce: false, tty: false },
-  ...{ hostPort: 0, initialDelaySeconds: 0 },
+  readOnly: false,
+  stdin: false,
+  stdinOnce: false,
+  tty: false,
+  hostPort: 0,
+  initialDelaySeconds: 0,
 };
 
 /** In YAML, a key without a value is null. */

@@ -140,8 +140,13 @@ test("does not let a user override Porpoise's labels", () => {
 
 describe("a third-party container", () => {
   const recipe = {
-    ...{ name: "proxy", image: "haproxy:3.2", args: ["-f", "/own/haproxy.cfg"], env: [] },
-    ...{ resources: {}, volumes: container.volumes, ports: [{ containerPort: 3306 }] },
+    name: "proxy",
+    image: "haproxy:3.2",
+    args: ["-f", "/own/haproxy.cfg"],
+    env: [],
+    resources: {},
+    volumes: container.volumes,
+    ports: [{ containerPort: 3306 }],
   };
   const specOf = (more: Partial<PodRecipe>) =>
     buildPod({ settings, metadata: {}, recipe: { graceSeconds: 10, cluster, container: recipe, ...more } })
@@ -149,13 +154,21 @@ describe("a third-party container", () => {
 
   test("uses its image's entrypoint, with the restricted security context and no bundle", () => {
     expect(specOf({})).toEqual({
-      ...{ enableServiceLinks: false, securityContext: podSecurity, terminationGracePeriodSeconds: 10 },
+      enableServiceLinks: false,
+      securityContext: podSecurity,
+      terminationGracePeriodSeconds: 10,
       imagePullSecrets: [{ name: "registry" }],
       containers: [
         {
-          ...{ name: "proxy", image: "haproxy:3.2", imagePullPolicy: "IfNotPresent", env: [], resources: {} },
-          ...{ args: ["-f", "/own/haproxy.cfg"], ports: [{ containerPort: 3306 }] },
-          ...{ securityContext: hardened, volumeMounts: [own] },
+          name: "proxy",
+          image: "haproxy:3.2",
+          imagePullPolicy: "IfNotPresent",
+          env: [],
+          resources: {},
+          args: ["-f", "/own/haproxy.cfg"],
+          ports: [{ containerPort: 3306 }],
+          securityContext: hardened,
+          volumeMounts: [own],
         },
       ],
       volumes: [{ name: "own", emptyDir: {} }],

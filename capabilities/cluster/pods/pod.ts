@@ -168,9 +168,16 @@ const containerOf = (
   { name, env, ports, resources, probes, ending, volumes }: AnyContainer,
   { image, imagePullPolicy, started, folders }: Running,
 ): V1Container => ({
-  ...{ name, image, imagePullPolicy, ...started, env },
+  name,
+  image,
+  imagePullPolicy,
+  ...started,
+  env,
   ...(ports && { ports }),
-  ...{ resources, securityContext: hardened, ...probes, ...ending },
+  resources,
+  securityContext: hardened,
+  ...probes,
+  ...ending,
   volumeMounts: [...folders, ...volumes].flatMap(({ mounts }) => mounts),
 });
 
@@ -187,7 +194,9 @@ function ours(
     image: image ?? (cluster ? imageOf(runsOn, cluster.spec, images) : images[runsOn]),
     // `spec.imagePullPolicy` does not apply to containers that run the Porpoise image.
     imagePullPolicy: runsOn === "porpoise" ? "IfNotPresent" : imagePullPolicy,
-    ...{ started: { command }, installers, folders },
+    started: { command },
+    installers,
+    folders,
   };
 }
 
@@ -196,7 +205,10 @@ const foreign = ({
   command,
   args,
 }: ForeignRecipe): Running & { readonly installers: V1Container[] } => ({
-  ...{ image, imagePullPolicy: "IfNotPresent", installers: [], folders: [] },
+  image,
+  imagePullPolicy: "IfNotPresent",
+  installers: [],
+  folders: [],
   started: { ...(command && { command: [...command] }), ...(args && { args: [...args] }) },
 });
 

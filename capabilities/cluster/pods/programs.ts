@@ -91,7 +91,10 @@ const installerWith = (
   { imagePullPolicy, resources }: ProgramHost,
   { image, command, mounts }: Installer,
 ): V1Container => ({
-  ...{ name: "porpoise", image, imagePullPolicy, command },
+  name: "porpoise",
+  image,
+  imagePullPolicy,
+  command,
   // Matching the main container's resources costs nothing extra on a node or in a quota, satisfies the same
   // LimitRange, and preserves the Guaranteed QoS class.
   resources: limited(resources),

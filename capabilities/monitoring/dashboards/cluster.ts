@@ -17,32 +17,45 @@ export const CLUSTER: Dashboard = {
       title: "Availability",
       panels: [
         {
-          ...{ title: "Primary", kind: "figure", isNamed: true },
+          title: "Primary",
+          kind: "figure",
+          isNamed: true,
           queries: { "{{instance}}": `porpoise_primary{$of} == 1` },
         },
         {
-          ...{ title: "Election term", about: "Increases with each election.", kind: "figure", unit: "none" },
+          title: "Election term",
+          about: "Increases with each election.",
+          kind: "figure",
+          unit: "none",
           queries: { term: `max(porpoise_term{$of})` },
         },
         {
-          ...{ title: "Last outage", kind: "figure", unit: "s" },
+          title: "Last outage",
+          kind: "figure",
+          unit: "s",
           about:
             "Duration of the last failover, from the last contact with the previous primary until the new primary accepted writes.",
           queries: { "to {{instance}}": `porpoise_last_outage_seconds{$of} and porpoise_primary{$of} == 1` },
         },
         {
-          ...{ title: "Reachable voters", kind: "figure", unit: "none" },
+          title: "Reachable voters",
+          kind: "figure",
+          unit: "none",
           queries: {
             reachable: `max(porpoise_voters_alive{$of})`,
             required: `max(porpoise_voters_needed{$of})`,
           },
         },
         {
-          ...{ title: "Write availability (30d)", kind: "figure", unit: "percentunit" },
+          title: "Write availability (30d)",
+          kind: "figure",
+          unit: "percentunit",
           queries: { availability: `porpoise:writable:ratio_30d{$of}` },
         },
         {
-          ...{ title: "MySQL uptime", kind: "figure", unit: "s" },
+          title: "MySQL uptime",
+          kind: "figure",
+          unit: "s",
           queries: { "{{instance}}": `mysql_global_status_uptime{$of}` },
         },
       ],
@@ -51,29 +64,39 @@ export const CLUSTER: Dashboard = {
       title: "Replication and failover",
       panels: [
         {
-          ...{ title: "Role", about: "1 while the member accepts writes.", kind: "lines" },
+          title: "Role",
+          about: "1 while the member accepts writes.",
+          kind: "lines",
           queries: { "{{instance}}": `max by (instance) (porpoise_primary{$of})` },
         },
         {
-          ...{ title: "Commits awaiting acknowledgement", kind: "lines" },
+          title: "Commits awaiting acknowledgement",
+          kind: "lines",
           queries: { "{{instance}}": `max by (instance) (porpoise_commits_waiting{$of})` },
         },
         {
-          ...{ title: "Commit latency added by replication", kind: "lines", unit: "s" },
+          title: "Commit latency added by replication",
+          kind: "lines",
+          unit: "s",
           queries: {
             "{{instance}}": `rate(porpoise_acknowledgement_wait_seconds_total{$of}[5m]) / (rate(porpoise_acknowledgement_waits_total{$of}[5m]) > 0)`,
           },
         },
         {
-          ...{ title: "Replication lag", kind: "lines", unit: "s" },
+          title: "Replication lag",
+          kind: "lines",
+          unit: "s",
           queries: { "{{instance}}": `max by (instance) (porpoise_replication_lag_seconds{$of})` },
         },
         {
-          ...{ title: "Write downtime per hour", kind: "lines", unit: "s" },
+          title: "Write downtime per hour",
+          kind: "lines",
+          unit: "s",
           queries: { outage: `sum(increase(porpoise_outage_seconds_total{$of}[1h]))` },
         },
         {
-          ...{ title: "Elections won per hour", kind: "lines" },
+          title: "Elections won per hour",
+          kind: "lines",
           queries: { "{{instance}}": `increase(porpoise_elections_total{$of,result="won"}[1h])` },
         },
       ],
@@ -82,23 +105,21 @@ export const CLUSTER: Dashboard = {
       title: "Topology",
       panels: [
         {
-          ...{ title: "Writable members", kind: "lines", unit: "none" },
+          title: "Writable members",
+          kind: "lines",
+          unit: "none",
           queries: { writers: `max(porpoise_writers{$of})` },
         },
         {
-          ...{
-            title: "Data loss risk",
-            about: "1 while a failover may lose the most recent commits.",
-            kind: "lines",
-          },
+          title: "Data loss risk",
+          about: "1 while a failover may lose the most recent commits.",
+          kind: "lines",
           queries: { "at risk": `max(porpoise_lossy{$of})` },
         },
         {
-          ...{
-            title: "Group Replication certification",
-            about: "Always 0 with other topologies.",
-            kind: "lines",
-          },
+          title: "Group Replication certification",
+          about: "Always 0 with other topologies.",
+          kind: "lines",
           queries: {
             waiting: `max(porpoise_commits_certifying{$of})`,
             "conflicts per second": `max(rate(porpoise_conflicts_total{$of}[5m]))`,
@@ -110,19 +131,27 @@ export const CLUSTER: Dashboard = {
       title: "Backup and recovery",
       panels: [
         {
-          ...{ title: "Earliest restorable point", kind: "figure", unit: "dateTimeFromNow" },
+          title: "Earliest restorable point",
+          kind: "figure",
+          unit: "dateTimeFromNow",
           queries: { from: `porpoise_restorable_from_timestamp_seconds{$of} * 1000` },
         },
         {
-          ...{ title: "Latest restorable point", kind: "figure", unit: "dateTimeFromNow" },
+          title: "Latest restorable point",
+          kind: "figure",
+          unit: "dateTimeFromNow",
           queries: { to: `porpoise_restorable_to_timestamp_seconds{$of} * 1000` },
         },
         {
-          ...{ title: "Last backup age", kind: "figure", unit: "s" },
+          title: "Last backup age",
+          kind: "figure",
+          unit: "s",
           queries: { age: `time() - porpoise_last_good_backup_timestamp_seconds{$of}` },
         },
         {
-          ...{ title: "Binary log archive lag", kind: "figure", unit: "s" },
+          title: "Binary log archive lag",
+          kind: "figure",
+          unit: "s",
           queries: { lag: `porpoise_archive_lag_seconds{$of}` },
         },
       ],
@@ -131,18 +160,24 @@ export const CLUSTER: Dashboard = {
       title: "Volumes",
       panels: [
         {
-          ...{ title: "Free space", kind: "lines", unit: "bytes" },
+          title: "Free space",
+          kind: "lines",
+          unit: "bytes",
           queries: { "{{instance}}": `max by (instance) (porpoise_volume_free_bytes{$of})` },
         },
         {
-          ...{ title: "Predicted free space in 24 hours", kind: "lines", unit: "bytes" },
+          title: "Predicted free space in 24 hours",
+          kind: "lines",
+          unit: "bytes",
           about: "Based on the last six hours. Increase spec.storage.size before this reaches 0.",
           queries: {
             "{{instance}}": `clamp_min(max by (instance) (predict_linear(porpoise_volume_free_bytes{$of}[6h], 86400)), 0)`,
           },
         },
         {
-          ...{ title: "Binary log size", kind: "lines", unit: "bytes" },
+          title: "Binary log size",
+          kind: "lines",
+          unit: "bytes",
           queries: { "{{instance}}": `max by (instance) (mysql_binlog_size_bytes{$of})` },
         },
       ],

@@ -11,25 +11,33 @@ export const CONTROLLER_DASHBOARD: Dashboard = {
       title: "Overview",
       panels: [
         {
-          ...{ title: "Time since last resync", kind: "figure", unit: "s" },
+          title: "Time since last resync",
+          kind: "figure",
+          unit: "s",
           queries: { elapsed: `time() - max(porpoise_last_sweep_timestamp_seconds)` },
         },
         {
-          ...{ title: "Oldest queued change", kind: "figure", unit: "s" },
+          title: "Oldest queued change",
+          kind: "figure",
+          unit: "s",
           queries: { longest: `max(porpoise_queue_oldest_seconds)` },
         },
         {
-          ...{ title: "Unreachable agents", kind: "figure" },
+          title: "Unreachable agents",
+          kind: "figure",
           queries: { agents: `max(porpoise_agents_unreachable)` },
         },
         {
-          ...{ title: "Webhook cert expires in", kind: "figure", unit: "s" },
+          title: "Webhook cert expires in",
+          kind: "figure",
+          unit: "s",
           queries: {
             remaining: `min(porpoise_webhook_served_certificate_expiration_timestamp_seconds) - time()`,
           },
         },
         {
-          ...{ title: "Clusters by phase", kind: "figure" },
+          title: "Clusters by phase",
+          kind: "figure",
           queries: { "{{phase}}": `sum by (phase) (porpoise_clusters)` },
         },
       ],
@@ -38,29 +46,41 @@ export const CONTROLLER_DASHBOARD: Dashboard = {
       title: "Activity",
       panels: [
         {
-          ...{ title: "Reconciles", kind: "lines", unit: "ops" },
+          title: "Reconciles",
+          kind: "lines",
+          unit: "ops",
           queries: { "{{result}}": `sum by (result) (rate(porpoise_reconciles_total[5m]))` },
         },
         {
-          ...{ title: "Reconcile duration (p95)", kind: "lines", unit: "s" },
+          title: "Reconcile duration (p95)",
+          kind: "lines",
+          unit: "s",
           queries: {
             seconds: `histogram_quantile(0.95, sum by (le) (rate(porpoise_reconcile_seconds_bucket[5m])))`,
           },
         },
         {
-          ...{ title: "Slowest reconcilers", kind: "lines", unit: "s" },
+          title: "Slowest reconcilers",
+          kind: "lines",
+          unit: "s",
           queries: { "{{concern}}": `topk(5, sum by (concern) (rate(porpoise_concern_seconds_sum[5m])))` },
         },
         {
-          ...{ title: "API server requests", kind: "lines", unit: "ops" },
+          title: "API server requests",
+          kind: "lines",
+          unit: "ops",
           queries: { "{{verb}} {{code}}": `sum by (verb, code) (rate(porpoise_api_requests_total[5m]))` },
         },
         {
-          ...{ title: "Admission requests", kind: "lines", unit: "ops" },
+          title: "Admission requests",
+          kind: "lines",
+          unit: "ops",
           queries: { "{{result}}": `sum by (result) (rate(porpoise_admission_requests_total[5m]))` },
         },
         {
-          ...{ title: "Memory", kind: "lines", unit: "bytes" },
+          title: "Memory",
+          kind: "lines",
+          unit: "bytes",
           queries: { "{{pod}}": `process_resident_memory_bytes and on (instance, job) porpoise_queue_depth` },
         },
       ],

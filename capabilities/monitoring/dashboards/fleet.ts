@@ -13,11 +13,13 @@ export const FLEET: Dashboard = {
       title: "Overview",
       panels: [
         {
-          ...{ title: "Clusters", kind: "figure" },
+          title: "Clusters",
+          kind: "figure",
           queries: { clusters: `count(count ${by} (porpoise_agent_up{$of}))` },
         },
         {
-          ...{ title: "Writable clusters", kind: "figure" },
+          title: "Writable clusters",
+          kind: "figure",
           queries: { clusters: `count(sum ${by} (porpoise_primary{$of}) > 0)` },
         },
         {
@@ -29,19 +31,25 @@ export const FLEET: Dashboard = {
           },
         },
         {
-          ...{ title: "Commits per second", kind: "figure", unit: "ops" },
+          title: "Commits per second",
+          kind: "figure",
+          unit: "ops",
           queries: {
             commits: `sum(rate(mysql_global_status_commands_total{$of,command="commit",role="primary"}[5m]))`,
           },
         },
         {
-          ...{ title: "Max time since backup", kind: "figure", unit: "s" },
+          title: "Max time since backup",
+          kind: "figure",
+          unit: "s",
           queries: {
             age: `max(time() - (porpoise_last_good_backup_timestamp_seconds{$of} > 0))`,
           },
         },
         {
-          ...{ title: "Lowest free space", kind: "figure", unit: "percentunit" },
+          title: "Lowest free space",
+          kind: "figure",
+          unit: "percentunit",
           queries: { free: `min(porpoise_volume_free_bytes{$of} / porpoise_volume_size_bytes{$of})` },
         },
       ],
@@ -50,31 +58,42 @@ export const FLEET: Dashboard = {
       title: "By cluster",
       panels: [
         {
-          ...{ title: "Write availability (1h)", kind: "lines", unit: "percentunit" },
+          title: "Write availability (1h)",
+          kind: "lines",
+          unit: "percentunit",
           queries: { "{{namespace}}/{{cluster}}": `porpoise:writable:ratio_1h{$of}` },
         },
         {
-          ...{ title: "Queries per second", kind: "lines", unit: "ops" },
+          title: "Queries per second",
+          kind: "lines",
+          unit: "ops",
           queries: { "{{namespace}}/{{cluster}}": `sum ${by} (rate(mysql_global_status_queries{$of}[5m]))` },
         },
         {
-          ...{ title: "Connections in use", kind: "lines", unit: "percentunit" },
+          title: "Connections in use",
+          kind: "lines",
+          unit: "percentunit",
           queries: {
             "{{namespace}}/{{cluster}}": `max ${by} (mysql_global_status_threads_connected{$of} / mysql_global_variables_max_connections{$of})`,
           },
         },
         {
-          ...{ title: "Replication lag", kind: "lines", unit: "s" },
+          title: "Replication lag",
+          kind: "lines",
+          unit: "s",
           queries: { "{{namespace}}/{{cluster}}": `max ${by} (porpoise_replication_lag_seconds{$of})` },
         },
         {
-          ...{ title: "Primary changes per day", kind: "lines" },
+          title: "Primary changes per day",
+          kind: "lines",
           queries: {
             "{{namespace}}/{{cluster}}": `sum ${by} (increase(porpoise_elections_total{$of,result="won"}[1d]))`,
           },
         },
         {
-          ...{ title: "Data volume size", kind: "lines", unit: "bytes" },
+          title: "Data volume size",
+          kind: "lines",
+          unit: "bytes",
           queries: { "{{namespace}}/{{cluster}}": `sum ${by} (porpoise_volume_size_bytes{$of})` },
         },
       ],

@@ -13,8 +13,14 @@ const SIZES: Readonly<Record<Panel["kind"], readonly [width: number, height: num
 /** `defaults` holds the initial values of the dashboard's variables. */
 export function grafanaOf(dashboard: Dashboard, chosen: Readonly<Record<string, string>> = {}): object {
   return {
-    ...{ uid: dashboard.uid, title: dashboard.title, tags: ["porpoise", "mysql"] },
-    ...{ schemaVersion: 39, version: 1, editable: true, refresh: "30s", time: { from: "now-3h", to: "now" } },
+    uid: dashboard.uid,
+    title: dashboard.title,
+    tags: ["porpoise", "mysql"],
+    schemaVersion: 39,
+    version: 1,
+    editable: true,
+    refresh: "30s",
+    time: { from: "now-3h", to: "now" },
     templating: {
       list: [
         { name: "source", label: "Prometheus", type: "datasource", query: "prometheus" },
@@ -26,8 +32,13 @@ export function grafanaOf(dashboard: Dashboard, chosen: Readonly<Record<string, 
 }
 
 const variableOf = ({ name, query, isMany }: Variable, value: string | undefined): object => ({
-  ...{ name, type: "query", datasource: SOURCE, refresh: 2, sort: 1 },
-  ...{ definition: query, query: { query, refId: name } },
+  name,
+  type: "query",
+  datasource: SOURCE,
+  refresh: 2,
+  sort: 1,
+  definition: query,
+  query: { query, refId: name },
   ...(isMany && { multi: true, includeAll: true, allValue: ".*" }),
   ...(value !== undefined && { current: { text: value, value } }),
   ...(value === undefined && isMany && { current: { text: "All", value: "$__all" } }),
@@ -62,14 +73,20 @@ interface Place {
 function panelOf(panel: Panel, { of, id, gridPos }: Place): object {
   const { title, about, kind, unit = "short", queries, isNamed } = panel;
   return {
-    ...{ id, title, type: TYPES[kind], datasource: SOURCE, gridPos },
+    id,
+    title,
+    type: TYPES[kind],
+    datasource: SOURCE,
+    gridPos,
     ...(about !== undefined && { description: about }),
     fieldConfig: { defaults: { unit, ...(kind === "lines" && { min: 0 }) }, overrides: [] },
     ...(kind === "figure" && {
       options: { reduceOptions: { calcs: ["lastNotNull"] }, textMode: isNamed ? "name" : "auto" },
     }),
     targets: Object.entries(queries).map(([legend, query], at) => ({
-      ...{ refId: String.fromCharCode(65 + at), datasource: SOURCE, expr: queryOf(query, of) },
+      refId: String.fromCharCode(65 + at),
+      datasource: SOURCE,
+      expr: queryOf(query, of),
       ...(kind === "lines" ? { legendFormat: legend } : { legendFormat: legend, instant: true }),
       ...(kind === "table" && { format: "table" }),
     })),

@@ -25,9 +25,12 @@ export const proxysql: ProxyKind = {
     [ANNOTATION.proxy]: proxysqlConfig(proxy, inPod(proxy, `${seriesOf(cluster.spec.version)}.0`)),
   }),
   guide: ({ cluster, proxy }) => ({
-    ...{ proxy: "proxysql", run: PROXY_PATHS.run },
-    ...{ accounts: PROXYSQL_PATHS.accounts, tls: PROXYSQL_PATHS.tls },
-    ...{ variables: variablesIn(proxy), maxConnections: proxy.maxConnections ?? CONNECTIONS },
+    proxy: "proxysql",
+    run: PROXY_PATHS.run,
+    accounts: PROXYSQL_PATHS.accounts,
+    tls: PROXYSQL_PATHS.tls,
+    variables: variablesIn(proxy),
+    maxConnections: proxy.maxConnections ?? CONNECTIONS,
     requiresTls: tlsRulesOf(cluster.spec).required,
   }),
   containers: (input, images) => [proxysqlContainer(input, images)],
@@ -44,7 +47,8 @@ function proxysqlContainer({ cluster, proxy }: ProxyInput, images: Images): Fore
   const { write, read, split, metrics, guide } = PROXY_PORTS;
   const items = [annotationFile(FILE, ANNOTATION.proxy), annotationFile("guide.json", ANNOTATION.job)];
   return {
-    ...{ name: CONTAINER, image: images.proxysql },
+    name: CONTAINER,
+    image: images.proxysql,
     command: [
       "sh",
       "-c",

@@ -49,7 +49,8 @@ function routerContainer({ cluster, proxy }: ProxyInput, images: Images): Foreig
   const items = [annotationFile(FILE, ANNOTATION.router)];
   const tls = secretVolume("tls", names.tlsSecret(cluster.metadata.name), ["tls.crt", "tls.key", "ca.crt"]);
   return {
-    ...{ name: NAME, image: images.router },
+    name: NAME,
+    image: images.router,
     command: ["sh", "-c", routerStart(place)],
     ...chosen(proxy),
     ports: [portOf("split", split)],

@@ -32,7 +32,12 @@ function written(value: unknown, here = ""): string[] {
 const place = { node: "node1", zone: "a" };
 const pod = { ...place, uid: "u", ip: "10.0.0.1", phase: "Running", terminating: false, revision: "a" };
 const instance = (name: string, status?: Partial<MemberStatus>): ObservedInstance => ({
-  ...{ name, wanted: true, kind: "voter", group: "", pod, target: { revision: "b", settled: true } },
+  name,
+  wanted: true,
+  kind: "voter",
+  group: "",
+  pod,
+  target: { revision: "b", settled: true },
   volumeDeleted: true,
   ...(status && { member: member(name, status) }),
 });
@@ -59,18 +64,26 @@ test("populates exactly the status fields that the CRD describes", () => {
     site: { name: "dc1/shop", followed: { clusterId: "d" } },
     volumes: [
       {
-        ...{ name: "data-shop-0-0", instance: "shop-0", wantedBytes: 2, hasBytes: 1 },
-        ...{ waitsFor: "its storage", storageClass: "fast" },
+        name: "data-shop-0-0",
+        instance: "shop-0",
+        wantedBytes: 2,
+        hasBytes: 1,
+        waitsFor: "its storage",
+        storageClass: "fast",
       },
     ],
     tls: { notAfter: new Date(at), renewed: [], shown: { issuer: "CN=x", notAfter: at } },
     rollout: {
-      ...{ outdated: [{ name: "shop-1", why: "x" }], byHand: false, waitsFor: "shop-2" },
+      outdated: [{ name: "shop-1", why: "x" }],
+      byHand: false,
+      waitsFor: "shop-2",
       since: "2026-11-21T12:00:00Z",
     },
     restored: { backup: "nightly", path: "c/base/1", time: at, to: at, gtid: "a:1-5", accounts: ["api@%"] },
     archive: {
-      ...{ intervalMs: 30_000, sinceMs: 0, state: { at, bytes: 1, from: at, to: at } },
+      intervalMs: 30_000,
+      sinceMs: 0,
+      state: { at, bytes: 1, from: at, to: at },
       logs: { isNeeded: true, by: ["shop-0"] },
     },
     backups: {

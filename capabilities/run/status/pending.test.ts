@@ -36,7 +36,10 @@ test.each<[string, Partial<Observed>, string[] | undefined]>([
       volumes: [
         { name: "data-shop-0-0", instance: "shop-0", wantedBytes: 2 ** 31, hasBytes: 2 ** 31 },
         {
-          ...{ name: "data-shop-1-0", instance: "shop-1", wantedBytes: 2 ** 31, hasBytes: 2 ** 30 },
+          name: "data-shop-1-0",
+          instance: "shop-1",
+          wantedBytes: 2 ** 31,
+          hasBytes: 2 ** 30,
           waitsFor: "the storage driver",
         },
       ],

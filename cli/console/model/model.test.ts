@@ -41,7 +41,11 @@ describe("timeline", () => {
 
   test("collapses consecutive successful backups", () => {
     const entry = (sort: "backup" | "event", tone: "plain" | "bad", atMs: number) => ({
-      ...{ key: String(atMs), sort, tone, atMs, title: `${sort} ${atMs}` },
+      key: String(atMs),
+      sort,
+      tone,
+      atMs,
+      title: `${sort} ${atMs}`,
     });
     const all = [
       ...[entry("backup", "plain", 9), entry("backup", "plain", 8), entry("backup", "plain", 7)],

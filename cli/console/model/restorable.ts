@@ -30,7 +30,9 @@ export function rangeOf({ cluster, backups, nowMs }: ClusterFacts): Range | unde
   const good = ("all" in backups ? backups.all : [])
     .filter((one) => one.status?.phase === "Succeeded" && isOfAll(one))
     .map(({ metadata, status }) => ({
-      ...{ name: metadata.name, atMs: Date.parse(status?.endTime ?? ""), size: status?.size },
+      name: metadata.name,
+      atMs: Date.parse(status?.endTime ?? ""),
+      size: status?.size,
     }))
     .filter(({ atMs }) => !Number.isNaN(atMs))
     .sort((a, b) => a.atMs - b.atMs);
@@ -38,7 +40,9 @@ export function rangeOf({ cluster, backups, nowMs }: ClusterFacts): Range | unde
   if (startMs >= nowMs) return undefined;
   const at = (ms: number): number => (ms - startMs) / (nowMs - startMs);
   return {
-    ...{ startMs, endMs: nowMs, backups: good.map((one) => ({ ...one, at: at(one.atMs) })) },
+    startMs,
+    endMs: nowMs,
+    backups: good.map((one) => ({ ...one, at: at(one.atMs) })),
     ...(reach && { reach }),
   };
 }

@@ -76,7 +76,10 @@ function act(one: ApiObject<string, object, ActStatus>, sort: Sort, what: string
   const { phase = "Pending", startTime, conditions = [] } = status;
   const failed = conditions.find(({ type, status: is }) => type === "Failed" && is === "True")?.message;
   return {
-    ...{ key: `${kind}/${metadata.name}`, sort, tone: toneOf(phase), act: { kind, name: metadata.name } },
+    key: `${kind}/${metadata.name}`,
+    sort,
+    tone: toneOf(phase),
+    act: { kind, name: metadata.name },
     atMs: Date.parse(startTime ?? metadata.creationTimestamp ?? ""),
     title: `${what[0]?.toUpperCase()}${what.slice(1)} ${phase.replace(/(?<=.)[A-Z]/g, (letter) => ` ${letter}`).toLowerCase()}`,
     detail: failed ?? status.result ?? status.size ?? status.restoredTo ?? metadata.name,
@@ -89,7 +92,10 @@ function failover({ cluster }: ClusterFacts): Happening[] {
   const isPlanned = last.reason === "transfer";
   return [
     {
-      ...{ key: "failover", sort: "failover", atMs: Date.parse(last.at), tone: isPlanned ? "plain" : "bad" },
+      key: "failover",
+      sort: "failover",
+      atMs: Date.parse(last.at),
+      tone: isPlanned ? "plain" : "bad",
       title: `${last.from ?? "no primary"} → ${last.to ?? "no primary"}`,
       detail: [last.reason, last.outage && `write downtime ${last.outage}`].filter(Boolean).join(", "),
     },
@@ -115,7 +121,12 @@ function events({ events: seen, cluster }: ClusterFacts): Happening[] {
 
 function plans({ cluster, schedules, nowMs }: ClusterFacts): Happening[] {
   const plan = (key: string, at: string | undefined, title: string, detail?: string): Happening => ({
-    ...{ key: `plan/${key}`, sort: "plan", atMs: Date.parse(at ?? ""), tone: "plain", title, detail },
+    key: `plan/${key}`,
+    sort: "plan",
+    atMs: Date.parse(at ?? ""),
+    tone: "plain",
+    title,
+    detail,
   });
   const { tls, pending = [] } = cluster.status ?? {};
   const isOver = Date.parse(tls?.notAfter ?? "") < nowMs;
@@ -126,7 +137,8 @@ function plans({ cluster, schedules, nowMs }: ClusterFacts): Happening[] {
     ),
     ...pending.map((what, at) => ({
       ...plan(`pending-${at}`, undefined, "Pending change", what),
-      ...{ atMs: nowMs + 1, when: "pending" },
+      atMs: nowMs + 1,
+      when: "pending",
     })),
   ];
 }

@@ -68,7 +68,9 @@ function Chart({ title, lines, minAxis, format }: Curve): JSX.Element {
   // The time axis starts at one minute and grows with the history.
   const spanMs = Math.min(REMEMBERED_MS, Math.max(60_000, toMs - Math.min(...times)));
   const box = {
-    ...{ width: WIDTH, height: HEIGHT, toMs },
+    width: WIDTH,
+    height: HEIGHT,
+    toMs,
     fromMs: toMs - spanMs,
     top: topFor(known, minAxis),
   };

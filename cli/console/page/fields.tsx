@@ -21,7 +21,12 @@ export function Text(
   const { fields, set, name, label, hint, isDateTime, placeholder, lines } = asked;
   const id = useId();
   const common = {
-    ...{ id, name, placeholder, value: fields[name] ?? "", autocomplete: "off", spellcheck: false },
+    id,
+    name,
+    placeholder,
+    value: fields[name] ?? "",
+    autocomplete: "off",
+    spellcheck: false,
     ...(hint !== undefined && { "aria-describedby": `${id}-hint` }),
     onInput: ({ currentTarget }: { readonly currentTarget: HTMLInputElement | HTMLTextAreaElement }) =>
       set(name, currentTarget.value),

@@ -58,7 +58,8 @@ function Switchover({ facts: { cluster } }: About): JSX.Element {
           choices={[
             { value: "", label: "The most up-to-date replica" },
             ...replicas.map(({ name, lag, node }) => ({
-              ...{ value: name, label: name },
+              value: name,
+              label: name,
               hint: [lag && `${lag} behind`, node].filter(Boolean).join(", "),
             })),
           ]}
@@ -127,8 +128,10 @@ function Backup({ facts: { cluster } }: About): JSX.Element {
 function Change({ facts: { cluster } }: About): JSX.Element {
   const { instances, storage, resources, config } = withDefaults(cluster.spec);
   const first: Fields = {
-    ...{ instances: String(instances), storage: String(storage.size) },
-    ...{ memory: String(resources.requests.memory), cpu: String(resources.requests.cpu) },
+    instances: String(instances),
+    storage: String(storage.size),
+    memory: String(resources.requests.memory),
+    cpu: String(resources.requests.cpu),
     config: optionLines(config),
   };
   const changed = (fields: Fields): Fields => {

@@ -26,7 +26,8 @@ export function Restore({ facts, route }: About): JSX.Element {
   const reach = range?.reach;
   const [at, backup] = [route.query.get("at"), route.query.get("backup")];
   const first: Fields = {
-    ...{ where: "new", into: `${cluster.metadata.name}-restored` },
+    where: "new",
+    into: `${cluster.metadata.name}-restored`,
     from: backup === null && reach ? "moment" : "backup",
     moment: onClock(at === null ? (reach?.toMs ?? nowMs) : Date.parse(at)),
     backup: backup ?? range?.backups.at(-1)?.name ?? "",
@@ -82,7 +83,8 @@ function Source({
         <Choose
           {...{ ...filled, name: "backup", label: "Backup" }}
           choices={good.map(({ metadata, status }) => ({
-            ...{ value: metadata.name, label: metadata.name },
+            value: metadata.name,
+            label: metadata.name,
             hint: [status?.endTime && localTime(Date.parse(status.endTime)), status?.size]
               .filter(Boolean)
               .join(", "),

@@ -47,7 +47,8 @@ export function useLook<T>(path: string, everyMs: number): Asked<T> {
         } catch (error) {
           if (!isOver)
             setAsked((before) => ({
-              ...{ path, error: error as Refusal },
+              path,
+              error: error as Refusal,
               ...(before.path === path && { data: before.data }),
             }));
         }

@@ -97,7 +97,10 @@ export async function actTold({ connection, nowMs }: Room, query: URLSearchParam
   const progressOf = FOLLOWED[kind];
   if (!progressOf) throw new Failure(`the console cannot show progress for kind ${kind}`, EXIT.usage);
   const found = await connection.api.get<KubeObject & { readonly spec: { readonly cluster?: string } }>({
-    ...{ apiVersion: API_VERSION, kind, namespace, name },
+    apiVersion: API_VERSION,
+    kind,
+    namespace,
+    name,
   });
   if (!found) throw new Failure(`${kind} ${name} no longer exists in namespace ${namespace}.`, EXIT.absent);
   const { step, detail, end, can = [] } = progressOf(found as never);

@@ -47,8 +47,14 @@ const wish = (task: string, fields: Wish["fields"] = {}, name = "shop"): Wish =>
 });
 
 const DEAR = Array.from({ length: 12 }, (_, seconds) => ({
-  ...{ digest: String(seconds), text: "SELECT ?", count: 1, seconds, longestSeconds: seconds },
-  ...{ rowsExamined: 0, rowsSent: 0, errors: 0 },
+  digest: String(seconds),
+  text: "SELECT ?",
+  count: 1,
+  seconds,
+  longestSeconds: seconds,
+  rowsExamined: 0,
+  rowsSent: 0,
+  errors: 0,
 }));
 
 beforeAll(async () => {
@@ -57,10 +63,14 @@ beforeAll(async () => {
     get api() {
       return api;
     },
-    ...{ namespace: "retail", context: "test" },
+    namespace: "retail",
+    context: "test",
   };
   const room = {
-    ...{ connection, warnings, only: undefined, nowMs: () => Date.parse("2026-11-21T12:00:00Z") },
+    connection,
+    warnings,
+    only: undefined,
+    nowMs: () => Date.parse("2026-11-21T12:00:00Z"),
     statements: async () => ({ since: "2026-11-21T11:00:00Z", seconds: 9, statements: DEAR }),
   };
   serving = await openRoom(room, { files: { "index.html": page } });

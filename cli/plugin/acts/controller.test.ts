@@ -13,7 +13,10 @@ import { PlayedOperations } from "../../../testkit/controller/playedOperations";
 import { Person } from "../../../testkit/plugin/person";
 
 const FETCHING = {
-  ...{ phase: "fetching", bytes: 2 ** 30, totalBytes: 2 ** 31, bytesPerSecond: 2 ** 24 },
+  phase: "fetching",
+  bytes: 2 ** 30,
+  totalBytes: 2 ** 31,
+  bytesPerSecond: 2 ** 24,
 } as const;
 
 /** Adds the metadata that the API server sets on creation. */

@@ -47,7 +47,8 @@ export function operationOf(
     kind: MYSQLOPERATION_KIND,
     metadata: { name: `${name}-${details.type}-${stamp(nowMs)}`, namespace },
     spec: {
-      ...{ cluster: name, ...details },
+      cluster: name,
+      ...details,
       ...(timeout !== undefined && { timeout }),
       ...(force && { force }),
     },

@@ -20,7 +20,9 @@ export function switchesIn(line: readonly string[]): CommonSwitches {
   const { values } = parseArgs({ args: [...line], options, strict: false, allowPositionals: true });
   const texts = Object.entries(values).filter(([, value]) => value !== "" && value !== undefined);
   return {
-    ...{ "as-group": [], "all-namespaces": false, help: false },
+    "as-group": [],
+    "all-namespaces": false,
+    help: false,
     ...(Object.fromEntries(texts) as Partial<CommonSwitches>),
     "request-timeout": PATIENCE,
     output: undefined,

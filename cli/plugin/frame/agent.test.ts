@@ -50,13 +50,11 @@ function ask(host: string): Promise<{ readonly out: string; readonly err: string
 
 test("the in-pod script authenticates with the agent's certificate and prints the response", async () => {
   expect(JSON.parse((await ask(HOST)).out)).toEqual({
-    ...{
-      caller: HOST,
-      url: "/v1/recover",
-      method: "POST",
-      type: "application/json",
-      body: '{"step":"plan"}',
-    },
+    caller: HOST,
+    url: "/v1/recover",
+    method: "POST",
+    type: "application/json",
+    body: '{"step":"plan"}',
   });
 });
 

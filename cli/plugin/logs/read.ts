@@ -50,7 +50,8 @@ const podOf = (instance: string, namespace: string) =>
   ({ apiVersion: "v1", kind: "Pod", namespace, name: names.pod(instance) }) as const;
 
 const asked = (query: LogSource["query"]): Record<string, string> => ({
-  ...{ container: "mysql", timestamps: "true" },
+  container: "mysql",
+  timestamps: "true",
   ...query,
 });
 

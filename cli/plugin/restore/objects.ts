@@ -26,7 +26,9 @@ export function restoreOf(
     kind: MYSQLRESTORE_KIND,
     metadata: { name: `${name}-${stamp(nowMs)}`, namespace },
     spec: {
-      ...{ cluster: name, confirm: name, ...originOf(origin) },
+      cluster: name,
+      confirm: name,
+      ...originOf(origin),
       ...(databases.length > 0 && { databases }),
     },
   };

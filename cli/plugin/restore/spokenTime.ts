@@ -137,7 +137,11 @@ export const written = ({ ms, micros }: Moment): string =>
 export function told(moment: Moment, nowMs: number): string {
   const { ms, zone } = moment;
   const day = new Intl.DateTimeFormat("en-GB", {
-    ...{ timeZone: zone, weekday: "long", day: "numeric", month: "long", year: "numeric" },
+    timeZone: zone,
+    weekday: "long",
+    day: "numeric",
+    month: "long",
+    year: "numeric",
   }).format(ms);
   const wall = wallAt(ms, zone);
   const clock = [wall.hour, wall.minute, wall.second].map((one) => String(one).padStart(2, "0")).join(":");

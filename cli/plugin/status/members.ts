@@ -9,8 +9,20 @@ import { formatVolumeSize } from "./accessors";
 const LATELY_MS = 3_600_000;
 
 const SHOWN: Readonly<Record<keyof MySQLClusterStatusMembersItem, true>> = {
-  ...{ name: true, role: true, ready: true, phase: true, silentSince: true, lag: true, executed: true },
-  ...{ errant: true, zone: true, node: true, disk: true, volumeDeleted: true, revision: true, lastEnd: true },
+  name: true,
+  role: true,
+  ready: true,
+  phase: true,
+  silentSince: true,
+  lag: true,
+  executed: true,
+  errant: true,
+  zone: true,
+  node: true,
+  disk: true,
+  volumeDeleted: true,
+  revision: true,
+  lastEnd: true,
 };
 
 export function memberTable({ status }: MySQLCluster, nowMs: number, paint: Paint): string[] {

@@ -101,7 +101,10 @@ export function waitsOf({ status: { conditions = [] } = {} }: MySQLCluster): Wai
   return bad
     .filter((one) => !isRepeated(one))
     .map(({ type, reason, message, lastTransitionTime }) => ({
-      ...{ conditionType: type, reason, message, since: lastTransitionTime },
+      conditionType: type,
+      reason,
+      message,
+      since: lastTransitionTime,
       action: (ENDED_BY as Readonly<Record<string, string>>)[reason] ?? "see the message",
     }));
 }

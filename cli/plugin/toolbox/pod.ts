@@ -27,7 +27,10 @@ const installing = {
   capabilities: { drop: ["ALL"], add: ["CHOWN", "DAC_OVERRIDE", "FOWNER", "SETGID", "SETUID"] },
 };
 const restricted = {
-  ...{ allowPrivilegeEscalation: false, runAsNonRoot: true, runAsUser: OWN_USER, runAsGroup: OWN_USER },
+  allowPrivilegeEscalation: false,
+  runAsNonRoot: true,
+  runAsUser: OWN_USER,
+  runAsGroup: OWN_USER,
   capabilities: { drop: ["ALL"] },
 };
 
@@ -61,7 +64,8 @@ export function toolboxPod({ cluster, secret, image }: Toolbox, nowMs: number): 
     apiVersion: "v1",
     kind: "Pod",
     metadata: {
-      ...{ name: `${name}-toolbox-${stamp(nowMs)}`, namespace },
+      name: `${name}-toolbox-${stamp(nowMs)}`,
+      namespace,
       labels: { "app.kubernetes.io/name": "porpoise-toolbox" },
       ownerReferences: [{ ...owner, controller: false }],
     },
@@ -71,12 +75,12 @@ export function toolboxPod({ cluster, secret, image }: Toolbox, nowMs: number): 
         { name: "home", emptyDir: {} },
         { name: "login", secret: { secretName: secret } },
       ],
-      ...{
-        restartPolicy: "Never",
-        activeDeadlineSeconds: HOURS_MAX * 3_600,
-        terminationGracePeriodSeconds: 1,
-      },
-      ...{ automountServiceAccountToken: false, enableServiceLinks: false },
+
+      restartPolicy: "Never",
+      activeDeadlineSeconds: HOURS_MAX * 3_600,
+      terminationGracePeriodSeconds: 1,
+      automountServiceAccountToken: false,
+      enableServiceLinks: false,
       securityContext: { fsGroup: OWN_USER, seccompProfile: { type: "RuntimeDefault" } },
     },
   };

@@ -36,7 +36,10 @@ ssh -t -L 8090:127.0.0.1:8090 HOST kubectl porpoise console --no-open --port=809
     // Loaded on demand, because no other command needs it.
     const { openRoom } = await import("../../console/server/room");
     const room = {
-      ...{ connection, warnings, only: common.namespace, nowMs: () => world.nowMs() },
+      connection,
+      warnings,
+      only: common.namespace,
+      nowMs: () => world.nowMs(),
       statements(cluster: MySQLCluster) {
         const { instance } = sessionOf(cluster, { account: "app", replica: false, instance: undefined });
         const { name, namespace = connection.namespace } = cluster.metadata;

@@ -80,7 +80,10 @@ kubectl porpoise create shop --memory=16Gi --storage=200Gi --dry-run > shop.yaml
     const object = clusterOf(answers, where, storageClass);
     const { name, namespace } = object.metadata;
     return carryOut(call, {
-      ...{ object, progressOf: clusterProgress, limitMs, cancel: deletion(object.kind, object.metadata) },
+      object,
+      progressOf: clusterProgress,
+      limitMs,
+      cancel: deletion(object.kind, object.metadata),
       next: () => [
         `Applications connect to ${names.service(name)}.${namespace}.svc:3306 with the credentials in Secret ${names.appSecret(name)}`,
         `To open a MySQL client, run: kubectl porpoise sql ${name} -n ${namespace}`,

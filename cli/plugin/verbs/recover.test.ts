@@ -6,18 +6,15 @@ import { Person } from "../../../testkit/plugin/person";
 
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 const plan = (lastTerm: number, received: string) => ({
-  ...{
-    token: `token-${received}`,
-    clusterId: "new-id",
-    term: 7,
-    lastTerm,
-    received: `${UUID}:1-${received}`,
-  },
-  ...{
-    reachable: ["shop-1.b"],
-    missing: ["shop-0.a", "shop-2.c"],
-    mayBeLost: "Commits that only shop-0 holds.",
-  },
+  token: `token-${received}`,
+  clusterId: "new-id",
+  term: 7,
+  lastTerm,
+  received: `${UUID}:1-${received}`,
+
+  reachable: ["shop-1.b"],
+  missing: ["shop-0.a", "shop-2.c"],
+  mayBeLost: "Commits that only shop-0 holds.",
 });
 
 let person: Person;

@@ -11,7 +11,8 @@ beforeEach(() => {
   person.environment["TZ"] = "Europe/Berlin";
   person.api.put(sample());
   const backup: MySQLBackup = {
-    ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLBackup" },
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLBackup",
     metadata: { name: "nightly", namespace: "retail" },
     spec: { cluster: "shop" },
     status: { phase: "Succeeded", endTime: "2026-11-21T02:30:00Z" },

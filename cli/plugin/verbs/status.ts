@@ -52,7 +52,8 @@ async function look(call: Call<typeof status.switches>): Promise<Look> {
   }
   const clusters = await clustersOf(call);
   const shape = {
-    ...{ nowMs, paint: output.paint },
+    nowMs,
+    paint: output.paint,
     withNamespace: common["all-namespaces"],
     isWide: output.format === "wide",
   };

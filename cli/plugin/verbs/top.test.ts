@@ -4,8 +4,16 @@ import { sample } from "../../../testkit/controller/fakes";
 import { Person } from "../../../testkit/plugin/person";
 
 const cost = (digest: string, more: Partial<StatementCost>): StatementCost => ({
-  ...{ digest: digest.repeat(8), database: "shop", text: `SELECT ${digest}`, count: 10, seconds: 1 },
-  ...{ longestSeconds: 0.5, rowsExamined: 100, rowsSent: 10, errors: 0, ...more },
+  digest: digest.repeat(8),
+  database: "shop",
+  text: `SELECT ${digest}`,
+  count: 10,
+  seconds: 1,
+  longestSeconds: 0.5,
+  rowsExamined: 100,
+  rowsSent: 10,
+  errors: 0,
+  ...more,
 });
 
 let person: Person;

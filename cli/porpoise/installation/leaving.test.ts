@@ -5,7 +5,8 @@ import { awaitRemovals } from "./leaving";
 
 const going = { deletionTimestamp: "2026-12-19T19:50:00Z" };
 const kind = {
-  ...{ apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" },
+  apiVersion: "apiextensions.k8s.io/v1",
+  kind: "CustomResourceDefinition",
   metadata: { name: "mysqlclusters.porpoise.dev" },
   spec: {
     group: "porpoise.dev",

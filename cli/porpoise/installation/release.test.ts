@@ -18,7 +18,9 @@ test.each([
 );
 
 const controller = (image: string, labels = {}) => ({
-  ...{ apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "pepr-porpoise-watcher", labels } },
+  apiVersion: "apps/v1",
+  kind: "Deployment",
+  metadata: { name: "pepr-porpoise-watcher", labels },
   spec: { template: { metadata: { annotations: {} }, spec: { containers: [{ image }] } } },
 });
 

@@ -57,7 +57,9 @@ export async function failOver(call: Call, fault: Fault, { cluster, written }: W
     const isAnother = (status.term ?? 0) > term && status.primary !== undefined;
     if (isAnother && status.phase === "Ready" && rows.length > before + 10)
       return {
-        ...{ from: primary, to: status.primary, downtimeMs: longestSilenceMs(rows, before) },
+        from: primary,
+        to: status.primary,
+        downtimeMs: longestSilenceMs(rows, before),
         recoveryMs: world.nowMs() - sinceMs,
       };
     if (world.signal.aborted || world.nowMs() - sinceMs > WHOLE_MS)

@@ -17,7 +17,9 @@ import { NAMESPACE, scenario, SHOP, WHOLE_MS, wholeAgain, wholeShop } from "../s
 const SALES = "porpoise-e2e-sales";
 
 const declared = (kind: string, name: string, spec: object, namespace = NAMESPACE): object => ({
-  ...{ apiVersion: API_VERSION, kind, metadata: { name, namespace } },
+  apiVersion: API_VERSION,
+  kind,
+  metadata: { name, namespace },
   spec: { cluster: SHOP.name, ...spec },
 });
 const user = (name: string, spec: object = {}): object => declared("MySQLUser", name, spec);

@@ -58,13 +58,17 @@ async function restorableNow(deadlineMs = TOLD_MS): Promise<BackupStatus> {
 /** Returns the host directory that backs the store's volume. */
 async function folderOfStore(): Promise<string> {
   const claim = await kube().get<KubeObject & { readonly spec: { readonly volumeName: string } }>({
-    ...{ apiVersion: "v1", kind: "PersistentVolumeClaim" },
-    ...{ namespace: NAMESPACE, name: CLAIM },
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    namespace: NAMESPACE,
+    name: CLAIM,
   });
   const volume = await kube().get<
     KubeObject & { readonly spec: Readonly<Record<string, { path?: string }>> }
   >({
-    ...{ apiVersion: "v1", kind: "PersistentVolume", name: claim?.spec.volumeName ?? "" },
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    name: claim?.spec.volumeName ?? "",
   });
   const path = volume?.spec["local"]?.path ?? volume?.spec["hostPath"]?.path ?? "";
   const folder = join(path, FOLDER);

@@ -28,7 +28,8 @@ let port: number;
 const stores = () => [
   { name: "disk", pvc: { claimName: "ledger-backups", path: "mysql" } },
   {
-    ...{ name: "away", secretName: "ledger-s3" },
+    name: "away",
+    secretName: "ledger-s3",
     s3: { bucket: "backups", prefix: "e2e", endpoint: `http://${NETWORK.host}:${port}`, pathStyle: true },
   },
 ];
@@ -43,14 +44,18 @@ beforeAll(async () => {
   const command = [await buildTool("versitygw"), "--quiet", "--port", `${NETWORK.host}:${port}`];
   const env = { ROOT_ACCESS_KEY: KEYS.AWS_ACCESS_KEY_ID, ROOT_SECRET_KEY: KEYS.AWS_SECRET_ACCESS_KEY };
   s3 = startChild({
-    ...{ name: "versitygw", directory, env },
+    name: "versitygw",
+    directory,
+    env,
     command: [...command, "posix", join(directory, "data")],
   });
   await ensureNamespace(NAMESPACE);
   await makeClaim("ledger-backups");
   await applyManifests([
     {
-      ...{ apiVersion: "v1", kind: "Secret", stringData: KEYS },
+      apiVersion: "v1",
+      kind: "Secret",
+      stringData: KEYS,
       metadata: { name: "ledger-s3", namespace: NAMESPACE },
     },
   ]);

@@ -102,8 +102,11 @@ scenario(
     await applyManifests([{ ...user, spec: { cluster: GREY.name, grants } }]);
     await kubectl(["-n", NAMESPACE, "wait", "mysqluser/mover", "--for=condition=Ready", "--timeout=60s"]);
     const old = {
-      ...{ endpoints: [{ host: `grey-primary.${NAMESPACE}.svc` }], secretName: "mover-mysql" },
-      ...{ tls: { caSecretName: "mover-mysql" }, databases: ["app"], users: ["mover"] },
+      endpoints: [{ host: `grey-primary.${NAMESPACE}.svc` }],
+      secretName: "mover-mysql",
+      tls: { caSecretName: "mover-mysql" },
+      databases: ["app"],
+      users: ["mover"],
     };
     await applyCluster(COPY, { instances: 1, ...ENCRYPTED, bootstrap: { clone: replicaOf(GREY) } });
     await applyCluster(MOVER, { instances: 1, ...ENCRYPTED, replicaOf: old });

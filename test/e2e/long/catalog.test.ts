@@ -32,7 +32,9 @@ const imagesOf = async ({
 const writeCatalog = (image: string): Promise<string> =>
   applyManifests([
     {
-      ...{ apiVersion: "v1", kind: "ConfigMap", data: { "9.7": image } },
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      data: { "9.7": image },
       metadata: { name: CATALOG, namespace: NAMESPACE },
     },
   ]);

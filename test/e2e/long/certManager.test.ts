@@ -20,11 +20,15 @@ const SLOWLY = { pauseMs: 50, writers: 4 };
 const ISSUED = names.issued(SHOP.name);
 
 const issuer = (kind: "Issuer" | "ClusterIssuer", name: string, spec: object): object => ({
-  ...{ apiVersion: "cert-manager.io/v1", kind, spec },
+  apiVersion: "cert-manager.io/v1",
+  kind,
+  spec,
   metadata: { name, ...(kind === "Issuer" && { namespace: NAMESPACE }) },
 });
 const certificate = (name: string, namespace: string, spec: object): object => ({
-  ...{ apiVersion: "cert-manager.io/v1", kind: "Certificate", metadata: { name, namespace } },
+  apiVersion: "cert-manager.io/v1",
+  kind: "Certificate",
+  metadata: { name, namespace },
   spec: { secretName: name, ...spec },
 });
 const SELF_SIGNED = { selfSigned: {} };
@@ -186,7 +190,9 @@ scenario(
     const former = await awaitShown();
     const [good, other] = [await testAuthority("Broken Corp"), await testAuthority("Other Corp")];
     const secret = (key: string): object => ({
-      ...{ apiVersion: "v1", kind: "Secret", metadata: { name: "broken-ca", namespace: NAMESPACE } },
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: "broken-ca", namespace: NAMESPACE },
       stringData: { "tls.crt": good.certificate, "tls.key": key },
     });
     await applyManifests([

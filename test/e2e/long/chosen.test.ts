@@ -85,7 +85,9 @@ describe("an autoscaled pool", () => {
           spec: { cluster: "news", pool: "reports" },
         },
         {
-          ...{ apiVersion: "autoscaling/v2", kind: "HorizontalPodAutoscaler", metadata },
+          apiVersion: "autoscaling/v2",
+          kind: "HorizontalPodAutoscaler",
+          metadata,
           spec: { scaleTargetRef, minReplicas: 2, maxReplicas: 3 },
         },
       ]);

@@ -20,7 +20,9 @@ CREATE EVENT forget ON SCHEDULE EVERY 1 DAY DO DELETE FROM items WHERE id < 0;
 `;
 
 const schema = (text: string) => ({
-  ...{ apiVersion: "v1", kind: "ConfigMap", data: { "schema.sql": text } },
+  apiVersion: "v1",
+  kind: "ConfigMap",
+  data: { "schema.sql": text },
   metadata: { name: "orders-schema", namespace: NAMESPACE },
 });
 

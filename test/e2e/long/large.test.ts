@@ -61,11 +61,9 @@ scenario(
     await applyManifests([
       { apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } },
       {
-        ...{
-          apiVersion: "v1",
-          kind: "PersistentVolumeClaim",
-          metadata: { name: "backups", namespace: NAMESPACE },
-        },
+        apiVersion: "v1",
+        kind: "PersistentVolumeClaim",
+        metadata: { name: "backups", namespace: NAMESPACE },
         spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: size.size } } },
       },
     ]);

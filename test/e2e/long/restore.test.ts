@@ -17,8 +17,10 @@ const TILL: ClusterRef = { namespace: NAMESPACE, name: "till" };
 const ROWS = 500;
 
 const refOf = (name: string) => ({
-  ...{ apiVersion: API_VERSION, kind: "MySQLRestore" },
-  ...{ name, namespace: NAMESPACE },
+  apiVersion: API_VERSION,
+  kind: "MySQLRestore",
+  name,
+  namespace: NAMESPACE,
 });
 
 async function countAll(): Promise<number[]> {
@@ -54,7 +56,9 @@ const reaches = (name: string, wanted: string): Promise<MySQLRestore> =>
 async function restore(name: string, more: Partial<MySQLRestoreSpec> = {}): Promise<void> {
   const { apiVersion, kind, ...metadata } = refOf(name);
   const spec: MySQLRestoreSpec = {
-    ...{ cluster: TILL.name, backup: "till-monday", confirm: TILL.name },
+    cluster: TILL.name,
+    backup: "till-monday",
+    confirm: TILL.name,
     ...more,
   };
   await applyManifests([{ apiVersion, kind, metadata, spec }]);

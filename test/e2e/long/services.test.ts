@@ -101,7 +101,10 @@ async function allDoors(): Promise<Door[]> {
   return [
     ...spec.clusterIPs.map((host) => ({ name: `cluster ${host}`, host, port, writes: true })),
     ...NODES.flatMap(({ ip, ipv6 }) => [ip, ipv6]).map((host) => ({
-      ...{ name: `node port ${host}`, host, port: nodePort, writes: true },
+      name: `node port ${host}`,
+      host,
+      port: nodePort,
+      writes: true,
     })),
     ...Object.values(BALANCER).map((host) => ({ name: `balancer ${host}`, host, port, writes: true })),
     { name: "replicas", host: replicas.spec.clusterIPs[0] ?? "", ...reads },

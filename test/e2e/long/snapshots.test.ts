@@ -29,7 +29,8 @@ const backup: MySQLClusterSpec["backup"] = {
 const storage = { size: "3Gi", storageClass: DISKS.growing };
 /** The size is deliberately too small: the restore must enlarge the volume to fit the snapshot. */
 const ALONE = {
-  ...{ instances: 1, storage: { ...storage, size: "1Gi" } },
+  instances: 1,
+  storage: { ...storage, size: "1Gi" },
   deletion: { volumes: "delete" },
 } as const;
 
@@ -114,7 +115,8 @@ scenario(
   "a backup falls back to a clone, with the reason, if attached volumes cannot be snapshotted",
   async () => {
     await applyCluster(STUBBORN, {
-      ...{ instances: 1, backup },
+      instances: 1,
+      backup,
       storage: { ...storage, storageClass: DISKS.detachedSnapshots },
     });
     await awaitHealthy(STUBBORN, { deadlineMs: WHOLE_MS, instances: 1 });

@@ -72,8 +72,11 @@ async function hasNow({ name, ip = "" }: PodView): Promise<object> {
     const mysql = pod?.spec?.containers.find((container) => container.name === "mysql");
     const { token, wait, slow } = row ?? {};
     return {
-      ...{ token: String(token), wait: String(wait), slow: Number(slow).toFixed(6) },
-      ...{ team: pod?.metadata.labels?.["team"], memory: mysql?.resources?.limits?.["memory"] },
+      token: String(token),
+      wait: String(wait),
+      slow: Number(slow).toFixed(6),
+      team: pod?.metadata.labels?.["team"],
+      memory: mysql?.resources?.limits?.["memory"],
     };
   } finally {
     connection.destroy();

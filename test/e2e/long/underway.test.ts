@@ -82,8 +82,12 @@ describe("killing the primary's mysqld leaves no partial transaction with", () =
         const { before, after } = await incident(SHOP, writers, async (pod, ref) => {
           const [leader, ...replicas] = await primaryFirst();
           const begun = await LOADS[name]({
-            ...{ leader, replicas, table: `${database}.${TABLE}`, incident: number },
-            ...{ largeMegabytes: LARGE_MEGABYTES, idleConnections: IDLE_CONNECTIONS },
+            leader,
+            replicas,
+            table: `${database}.${TABLE}`,
+            incident: number,
+            largeMegabytes: LARGE_MEGABYTES,
+            idleConnections: IDLE_CONNECTIONS,
           });
           load = begun;
           await sleep(200);

@@ -132,7 +132,9 @@ const sceneOf = (
   primary: Member,
   sizes: Pick<StatementContext, "megabytes" | "holdMs">,
 ): StatementContext => ({
-  ...{ cluster, primary, ...sizes },
+  cluster,
+  primary,
+  ...sizes,
   connect: () => primary.connect(5_000),
   async root() {
     const { username: user, password } = ROOT;

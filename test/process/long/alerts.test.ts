@@ -46,14 +46,16 @@ function scene(name: string, { series, after, spares }: Cause, isWoken: boolean)
   const seconds = STEPS[paceOf(after)];
   const samples = String(Math.ceil(secondsOf(after) / seconds) + 1);
   return {
-    ...{ name, interval: `${seconds}s` },
+    name,
+    interval: `${seconds}s`,
     input_series: Object.entries({ ...QUIET, ...series }).map(([one, values]) => ({
       series: one,
       values: values.replaceAll("#", samples).replace("~", String(seconds)),
     })),
     promql_expr_test: [
       {
-        ...{ expr: woken(isWoken ? name : ".*"), eval_time: after },
+        expr: woken(isWoken ? name : ".*"),
+        eval_time: after,
         exp_samples: isWoken ? [{ labels: "{}", value: 1 }] : [],
       },
       ...(spares === undefined ? [] : [{ expr: woken(spares), eval_time: after, exp_samples: [] }]),

@@ -38,7 +38,8 @@ test.each(["MyISAM", "MEMORY", "ARCHIVE", "BLACKHOLE", "CSV"])(
   async (engine) => {
     await app.query(`CREATE TABLE t_${engine} (id INT NOT NULL) ENGINE=${engine}`);
     expect(await rows("SHOW WARNINGS")).toContainEqual({
-      ...{ Level: "Warning", Code: 1266 },
+      Level: "Warning",
+      Code: 1266,
       Message: `Using storage engine InnoDB for table 't_${engine}'`,
     });
     const made = `SELECT engine engine FROM information_schema.tables WHERE table_name = 't_${engine}'`;

@@ -70,8 +70,12 @@ describe("binary log archive of a three-instance cluster", () => {
 
   const start = (name = "archive"): Archive => {
     const one = Archive.start({
-      ...{ directory: join(cluster.directory, name), home: cluster.directory, port: service.port, key },
-      ...{ clusterId: cluster.intent.clusterId, password: ACCOUNTS.system.password },
+      directory: join(cluster.directory, name),
+      home: cluster.directory,
+      port: service.port,
+      key,
+      clusterId: cluster.intent.clusterId,
+      password: ACCOUNTS.system.password,
       tls: join(cluster.directory, "agent-tls"),
     });
     ends.push(() => one.kill());
@@ -180,7 +184,9 @@ describe("binary log archive of a three-instance cluster", () => {
       "bash",
       ["-c", `exec ${commandsOf("start to replay", "manual-restore.md").join("\n")}`],
       {
-        ...{ cwd: folder, env, stdio: "ignore" },
+        cwd: folder,
+        env,
+        stdio: "ignore",
       },
     );
     const ended = new Promise((resolve) => server.once("exit", resolve));
@@ -217,8 +223,13 @@ describe("binary log archive of a manually driven primary and replica", () => {
 
   const start = (more: Partial<ArchiveConfig> = {}): Archive => {
     const one = Archive.start({
-      ...{ directory: join(lab.directory, "archive"), home: lab.directory, port: service.port },
-      ...{ clusterId: CLUSTER, password: SECRETS.system.password, tls: join(lab.directory, "tls"), ...more },
+      directory: join(lab.directory, "archive"),
+      home: lab.directory,
+      port: service.port,
+      clusterId: CLUSTER,
+      password: SECRETS.system.password,
+      tls: join(lab.directory, "tls"),
+      ...more,
     });
     ends.push(() => one.kill());
     return one;

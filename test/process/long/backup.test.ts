@@ -127,7 +127,11 @@ describe.each([
     await succeeds(startJob(cluster.directory, "restore", config));
     expect(leftIn(data).sort()).toEqual(["mysql", "restored.json"]);
     const restored = await Cluster.start({
-      ...{ net: net + 10, template: true, members, restored: data, clusterId: `${NEW_ID}${members}` },
+      net: net + 10,
+      template: true,
+      members,
+      restored: data,
+      clusterId: `${NEW_ID}${members}`,
       ...PATIENT,
     });
     try {

@@ -38,7 +38,9 @@ const leader = (): Promise<Instance> => cluster.settled({ limitMs: 300_000 });
 async function admin<T>(instance: Instance, work: (connection: Connection) => Promise<T>): Promise<T> {
   const { username: user, password } = ACCOUNTS.system;
   const connection = await createConnection({
-    ...{ socketPath: join(instance.directory, "run/mysqld.sock"), user, password },
+    socketPath: join(instance.directory, "run/mysqld.sock"),
+    user,
+    password,
   });
   return work(connection).finally(() => connection.destroy());
 }
@@ -106,8 +108,11 @@ beforeAll(async () => {
   expect((await startJob(cluster.directory, "backup", config).ended).result).toMatchObject(succeeded);
   ({ path } = config);
   archive = Archive.start({
-    ...{ directory: join(cluster.directory, "archive"), home: cluster.directory, port: service.port },
-    ...{ clusterId: cluster.intent.clusterId, password: ACCOUNTS.system.password },
+    directory: join(cluster.directory, "archive"),
+    home: cluster.directory,
+    port: service.port,
+    clusterId: cluster.intent.clusterId,
+    password: ACCOUNTS.system.password,
     tls: join(cluster.directory, "agent-tls"),
   });
   await run("INSERT INTO shop.sales VALUES (2025, 3)", "INSERT INTO app.notes VALUES (1)");

@@ -47,14 +47,27 @@ function hashOf(password: string): string {
 function user(name: string, more: Partial<WantedUser> = {}): WantedUser {
   const limits = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
   return {
-    ...{ owner: `retail/${name}`, name, present: true, adopt: false, hosts: ["%"], hashes: [hashOf("pw")] },
-    ...{ require: "none", grants: [], roles: [], limits, locked: false },
+    owner: `retail/${name}`,
+    name,
+    present: true,
+    adopt: false,
+    hosts: ["%"],
+    hashes: [hashOf("pw")],
+    require: "none",
+    grants: [],
+    roles: [],
+    limits,
+    locked: false,
     ...more,
   };
 }
 
 const database = (name: string, more: Partial<WantedDatabase> = {}): WantedDatabase => ({
-  ...{ owner: `retail/${name}`, name, present: true, adopt: false, readOnly: false },
+  owner: `retail/${name}`,
+  name,
+  present: true,
+  adopt: false,
+  readOnly: false,
   ...more,
 });
 

@@ -33,8 +33,15 @@ let scratch: string;
 let values: Record<string, string>;
 
 const USER: WantedUser = {
-  ...{ owner: "retail/api", name: "api.v2-$x", present: true, adopt: false, hosts: ["%"], require: "none" },
-  ...{ roles: [], locked: false, hashes: [passwordHash(PASSWORD)] },
+  owner: "retail/api",
+  name: "api.v2-$x",
+  present: true,
+  adopt: false,
+  hosts: ["%"],
+  require: "none",
+  roles: [],
+  locked: false,
+  hashes: [passwordHash(PASSWORD)],
   grants: [{ scope: "app.*", preset: "readWrite" }],
   limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
 };

@@ -96,7 +96,8 @@ beforeAll(async () => {
   start("Go", [join(scratch, "logins")], { PODS: mounts, ADDRESS: address, LOGIN: "api" });
   const inRoot = mounts.slice(root.length);
   start("SQLAlchemy", ["chroot", root, "/usr/bin/python3", `${inRoot}/logins.py`], {
-    ...{ PODS: inRoot, ADDRESS: `mysql+pymysql://api@${address}/app?ssl_check_hostname=false` },
+    PODS: inRoot,
+    ADDRESS: `mysql+pymysql://api@${address}/app?ssl_check_hostname=false`,
   });
   startedAt = Date.now();
   await waitUntil("logins from every application", () =>

@@ -40,7 +40,13 @@ test("the unmodified jdbc-url of each Secret uses TLS with every JDBC driver", a
   const application = appValues(place, { username, password, database }, ca)["jdbc-url"] ?? "";
   const cluster = { name: "shop", namespace: "retail", domain: "cluster.local" };
   const ofUser = connectionValues({
-    ...{ username, password, database, cluster, host: SERVICE, port, authority: ca },
+    username,
+    password,
+    database,
+    cluster,
+    host: SERVICE,
+    port,
+    authority: ca,
   })["jdbc-url"];
   const trusting = ["trustStore=/tmp/shop.p12", "trustStorePassword=changeit"];
   const known = trusting.map((one) => `-Djavax.net.ssl.${one}`);

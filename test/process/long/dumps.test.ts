@@ -156,7 +156,11 @@ describe("an encrypted dump of all databases", () => {
     await succeeds(startJob(cluster.directory, "restore", { ...config, clients }));
     expect(leftIn(data).sort()).toEqual(["mysql", "restored.json"]);
     const restored = await Cluster.start({
-      ...{ net: 81, template: true, members: 2, restored: data, clusterId: NEW_ID },
+      net: 81,
+      template: true,
+      members: 2,
+      restored: data,
+      clusterId: NEW_ID,
       ...PATIENT,
     });
     try {

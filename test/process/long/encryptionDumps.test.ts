@@ -89,10 +89,9 @@ async function backUp(cluster: Cluster, method: "backup" | "dump"): Promise<stri
   const source = await cluster.settled();
   const config = {
     ...backupConfig(cluster, source, { store: storeOf(cluster), uid, ...jobKeys(cluster, method) }),
-    ...{
-      clients,
-      path: backupPath(cluster.intent.clusterId, new Date(), uid, method === "dump" ? method : "clone"),
-    },
+
+    clients,
+    path: backupPath(cluster.intent.clusterId, new Date(), uid, method === "dump" ? method : "clone"),
   };
   expect(await startJob(cluster.directory, method, config).ended).toMatchObject(done);
   return config.path;
@@ -195,8 +194,13 @@ test("bootstrap SQL is encrypted even when it specifies ENCRYPTION='N'", async (
   const data = join(encrypted.directory, "volume-sql");
   mkdirSync(data);
   const config: InitConfig = {
-    ...{ data, options: {}, database: ACCOUNTS.app.database, owner: ACCOUNTS.app.username, clients },
-    ...{ sql: [{ title: "ConfigMap sql", folder }], encryption: encryptionOf(encrypted, "init") },
+    data,
+    options: {},
+    database: ACCOUNTS.app.database,
+    owner: ACCOUNTS.app.username,
+    clients,
+    sql: [{ title: "ConfigMap sql", folder }],
+    encryption: encryptionOf(encrypted, "init"),
     mysqld: [mysqldScript(encrypted.directory, encrypted.install)],
   };
   expect(await startJob(encrypted.directory, "init", config).ended).toEqual({ code: 0, result: {} });

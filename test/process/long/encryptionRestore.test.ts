@@ -52,8 +52,12 @@ beforeAll(async () => {
   expect(await startJob(cluster.directory, "backup", config).ended).toMatchObject({ code: 0 });
   ({ path } = config);
   archive = Archive.start({
-    ...{ directory: join(cluster.directory, "archive"), home: cluster.directory, port: service.port, key },
-    ...{ clusterId: cluster.intent.clusterId, password: ACCOUNTS.system.password },
+    directory: join(cluster.directory, "archive"),
+    home: cluster.directory,
+    port: service.port,
+    key,
+    clusterId: cluster.intent.clusterId,
+    password: ACCOUNTS.system.password,
     tls: join(cluster.directory, "agent-tls"),
   });
 }, 600_000);
@@ -94,15 +98,25 @@ test("point-in-time recovery of an encrypted cluster restores exactly the rows b
 
   const data = join(cluster.directory, "volume");
   const config = restoreConfig(cluster, {
-    ...{ store: store(), path: cluster.intent.clusterId, data, key },
-    ...{ to: { time: String(row?.["at"]) }, encryption: encryptionOf(cluster, "restore") },
+    store: store(),
+    path: cluster.intent.clusterId,
+    data,
+    key,
+    to: { time: String(row?.["at"]) },
+    encryption: encryptionOf(cluster, "restore"),
   });
   const { result } = await startJob(cluster.directory, "restore", config).ended;
   expect(result).toMatchObject({ restoredTo: expect.stringMatching(/Z$/) });
   expect(await textIn(data, TEXT)).toEqual([]);
   const clusterId = "7d3c1a52-0000-4000-8000-000000000213";
   const restored = await Cluster.start({
-    ...{ ...PATIENT, net: 213, template: true, members: 1, restored: data, clusterId, encryptionKey: FIRST },
+    ...PATIENT,
+    net: 213,
+    template: true,
+    members: 1,
+    restored: data,
+    clusterId,
+    encryptionKey: FIRST,
   });
   try {
     const founder = await restored.settled({ limitMs: LONG_MS });

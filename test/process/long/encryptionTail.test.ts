@@ -74,7 +74,9 @@ const keysOf = (directory: string) =>
     datadir: join(directory, "mysql"),
     command: [],
     encryption: {
-      ...{ secretName: "keyring", key: "key", secret: join(lab.directory, "keyring") },
+      secretName: "keyring",
+      key: "key",
+      secret: join(lab.directory, "keyring"),
       folder: join(directory, "nowhere"),
     },
   }).logKeys();

@@ -61,8 +61,16 @@ const gives = ({ name, table }: Grant, database: string): boolean =>
 function userOf(grants: readonly Grant[], at: number): WantedUser {
   const limits = { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
   return {
-    ...{ owner: `retail/u${at}`, name: `u${at}`, present: true, adopt: false, hosts: ["%"] },
-    ...{ hashes: [HASH], require: "none", roles: [], limits, locked: false },
+    owner: `retail/u${at}`,
+    name: `u${at}`,
+    present: true,
+    adopt: false,
+    hosts: ["%"],
+    hashes: [HASH],
+    require: "none",
+    roles: [],
+    limits,
+    locked: false,
     grants: grants.map(({ name, table, privilege }): WantedGrant => ({
       scope: name === "*" ? "*.*" : `${name}.${table}`,
       privileges: [privilege],

@@ -65,7 +65,9 @@ test("HAProxy balances read connections across the replicas", async () => {
 
 test("HAProxy accepts the PROXY protocol on its dedicated port", async () => {
   const connection = await createConnection({
-    ...{ user, password, database },
+    user,
+    password,
+    database,
     stream: await Knocking.announced(through(PROXY_PORTS.announced)),
   });
   expect(await connection.query("SELECT 1 AS one").then(([rows]) => rows)).toEqual([{ one: 1 }]);

@@ -39,8 +39,11 @@ const POD_IDENTITY = {
   AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: TOKEN,
 };
 const WORKLOAD = {
-  ...{ AZURE_CLIENT_ID: "client", AZURE_TENANT_ID: "tenant", AZURE_FEDERATED_TOKEN_FILE: TOKEN },
-  ...{ AZURE_AUTHORITY_HOST: "@HTTP/", NODE_EXTRA_CA_CERTS: at("ca.crt") },
+  AZURE_CLIENT_ID: "client",
+  AZURE_TENANT_ID: "tenant",
+  AZURE_FEDERATED_TOKEN_FILE: TOKEN,
+  AZURE_AUTHORITY_HOST: "@HTTP/",
+  NODE_EXTRA_CA_CERTS: at("ca.crt"),
 };
 
 beforeAll(async () => {
@@ -58,7 +61,9 @@ afterAll(() => rmSync(folder, { recursive: true }));
 /** Returns the output of `backup.js list` for each case. */
 function answers(cases: Played["cases"]): unknown[] {
   const played: Played = {
-    ...{ folder, cases, program: join(ROOT, "dist/agent/backup.js") },
+    folder,
+    cases,
+    program: join(ROOT, "dist/agent/backup.js"),
     tls: { key: at("tls.key"), cert: at("tls.crt") },
   };
   writeFileSync(at("played.json"), JSON.stringify(played));

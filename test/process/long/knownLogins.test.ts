@@ -25,8 +25,16 @@ beforeAll(async () => {
 afterAll(() => cluster?.close());
 
 const USER: WantedUser = {
-  ...{ owner: "retail/api", name: "api", present: true, adopt: false, hosts: ["%"], require: "none" },
-  ...{ roles: [], locked: false, hashes: [HASHES[FIRST] ?? ""], grants: [] },
+  owner: "retail/api",
+  name: "api",
+  present: true,
+  adopt: false,
+  hosts: ["%"],
+  require: "none",
+  roles: [],
+  locked: false,
+  hashes: [HASHES[FIRST] ?? ""],
+  grants: [],
   limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
 };
 

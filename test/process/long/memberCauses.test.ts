@@ -86,9 +86,14 @@ async function begin(): Promise<void> {
 
 async function look(at: readonly string[]): Promise<void> {
   prometheus = await startPrometheus(started, {
-    ...{ port: 29_201, intervalSeconds: LOOKS_S, wakes: pager.address, rules: RULES },
+    port: 29_201,
+    intervalSeconds: LOOKS_S,
+    wakes: pager.address,
+    rules: RULES,
     scrapes: at.map((one) => ({
-      ...{ job_name: one, honor_labels: true, static_configs: [{ targets: [one] }] },
+      job_name: one,
+      honor_labels: true,
+      static_configs: [{ targets: [one] }],
     })),
   });
   await waitUntil(
@@ -120,9 +125,12 @@ const AT_ONCE: readonly RuleGroup[] = RULES.map(({ name, rules }) => ({
 async function certificateFor(days: number): Promise<void> {
   const { authority, directory, hosts } = cluster;
   const pair = await issue(authority, {
-    ...{ commonName: "shop", dnsNames: ["shop"], ipAddresses: Object.values(hosts) },
+    commonName: "shop",
+    dnsNames: ["shop"],
+    ipAddresses: Object.values(hosts),
     usages: ["server", "client"],
-    ...{ notBefore: new Date(Date.now() - DAY_MS), notAfter: new Date(Date.now() + days * DAY_MS) },
+    notBefore: new Date(Date.now() - DAY_MS),
+    notAfter: new Date(Date.now() + days * DAY_MS),
   });
   await writeCertificates(join(directory, "tls"), pair, authority.certificate);
 }

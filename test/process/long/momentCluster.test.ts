@@ -31,8 +31,11 @@ beforeAll(async () => {
   const config = backupConfig(cluster, await cluster.settled(), { store: store(), uid: "11111111" });
   expect((await startJob(cluster.directory, "backup", config).ended).code).toBe(0);
   archive = Archive.start({
-    ...{ directory: join(cluster.directory, "archive"), home: cluster.directory, port: service.port },
-    ...{ clusterId: cluster.intent.clusterId, password: ACCOUNTS.system.password },
+    directory: join(cluster.directory, "archive"),
+    home: cluster.directory,
+    port: service.port,
+    clusterId: cluster.intent.clusterId,
+    password: ACCOUNTS.system.password,
     tls: join(cluster.directory, "agent-tls"),
   });
 });
@@ -70,7 +73,10 @@ test("bootstraps a healthy cluster from a point in time after the backup", async
   const { result } = await startJob(cluster.directory, "restore", config).ended;
   expect(result).toMatchObject({ restoredTo: expect.stringMatching(/Z$/) });
   const restored = await Cluster.start({
-    ...{ net: 56, template: true, restored: data, clusterId: "7d3c1a52-0000-4000-8000-000000000056" },
+    net: 56,
+    template: true,
+    restored: data,
+    clusterId: "7d3c1a52-0000-4000-8000-000000000056",
     ...PATIENT,
   });
   try {

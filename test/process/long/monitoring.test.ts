@@ -153,7 +153,8 @@ test("after a failover, no dashboard panel is empty and no alert is firing", asy
   try {
     await backups.begin();
     const target = (of: string, labels = {}) => ({
-      ...{ honor_labels: true, static_configs: [{ targets: [of], labels }] },
+      honor_labels: true,
+      static_configs: [{ targets: [of], labels }],
     });
     const scrapes = [
       { job_name: "mysql", ...target(new URL(pod.url).host) },

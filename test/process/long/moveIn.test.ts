@@ -91,8 +91,12 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
 
   async function copy(more: Partial<Outside> = {}): Promise<string | undefined> {
     const config: MoveInConfig = {
-      ...{ ...source, outside: { ...source.outside, ...more }, data, options: {} },
-      ...{ mysqld: [mysqldScript(directory, mysqlPackage())], clients: await clientPrograms() },
+      ...source,
+      outside: { ...source.outside, ...more },
+      data,
+      options: {},
+      mysqld: [mysqldScript(directory, mysqlPackage())],
+      clients: await clientPrograms(),
     };
     return (await startJob(directory, "move-in", config).ended).result.error;
   }

@@ -67,9 +67,12 @@ test("backs up, archives and restores to a point in time on the official image",
   const config = backupConfig(cluster, primary, { store: store(), uid: "11111111" });
   expect(await run("backup", config)).toMatchObject({ code: 0, result: { path: expect.any(String) } });
   archive = Archive.start({
-    ...{ directory: join(cluster.directory, "archive"), home: cluster.directory },
-    ...{ source: { host: primary.host, port: PORTS.mysql }, port: PORTS.mysql },
-    ...{ clusterId: cluster.intent.clusterId, password: ACCOUNTS.system.password },
+    directory: join(cluster.directory, "archive"),
+    home: cluster.directory,
+    source: { host: primary.host, port: PORTS.mysql },
+    port: PORTS.mysql,
+    clusterId: cluster.intent.clusterId,
+    password: ACCOUNTS.system.password,
     tls: join(cluster.directory, "agent-tls"),
   });
   const connection = await primary.connect();
@@ -88,7 +91,11 @@ test("backs up, archives and restores to a point in time on the official image",
   expect(await run("restore", wanted)).toMatchObject({ code: 0, result: { restoredTo: expect.any(String) } });
   const clusterId = "7d3c1a52-0000-4000-8000-000000000057";
   const restored = await Cluster.start({
-    ...{ net: 58, members: 1, image, restored: data, clusterId },
+    net: 58,
+    members: 1,
+    image,
+    restored: data,
+    clusterId,
     ...PATIENT,
   });
   try {

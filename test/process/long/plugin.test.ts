@@ -41,17 +41,21 @@ async function prepare(): Promise<void> {
   const now = Date.now();
   const ago = (days: number): string => new Date(now - days * 86_400_000).toISOString();
   const members = [0, 1, 2].map((ordinal) => ({
-    ...{ name: `shop-${ordinal}`, role: ordinal === 1 ? "primary" : "replica", ready: true, lag: "0ms" },
+    name: `shop-${ordinal}`,
+    role: ordinal === 1 ? "primary" : "replica",
+    ready: true,
+    lag: "0ms",
   }));
   await store({
-    ...{
-      apiVersion: "porpoise.dev/v1",
-      kind: "MySQLCluster",
-      metadata: { name: "shop", namespace: "retail" },
-    },
-    ...{ spec: ACT_SPEC },
+    apiVersion: "porpoise.dev/v1",
+    kind: "MySQLCluster",
+    metadata: { name: "shop", namespace: "retail" },
+    spec: ACT_SPEC,
     status: {
-      ...{ phase: "Ready", primary: "shop-1", ready: "3/3", members },
+      phase: "Ready",
+      primary: "shop-1",
+      ready: "3/3",
+      members,
       backup: { restorableFrom: ago(7), restorableTo: new Date(now).toISOString(), archiveLag: "1s" },
     },
   });

@@ -85,7 +85,8 @@ async function killed(program: ChildProcess | undefined): Promise<void> {
 /** Starts a proxy for the same cluster that can reach no member. */
 const lonely = (last: number): Promise<ProxyPod> =>
   startProxy(started, cluster, {
-    ...{ host: `127.0.${NET}.${last}`, hosts: [`127.0.${NET}.99`] },
+    host: `127.0.${NET}.${last}`,
+    hosts: [`127.0.${NET}.99`],
     proxy: { type: "router" },
   });
 
@@ -115,7 +116,8 @@ test("MySQL Router needs no metadata registration and restarts with or without a
 
 test("applies a timeout-only proxy configuration and reports an invalid line by number", async () => {
   const own = await startProxy(started, cluster, {
-    ...{ host: `127.0.${NET}.103`, proxy: { config: "timeout client 1s" } },
+    host: `127.0.${NET}.103`,
+    proxy: { config: "timeout client 1s" },
   });
   await ready(own);
   const [usual, hasty] = [await enter(pod.host, "write"), await enter(own.host, "write")];

@@ -28,7 +28,8 @@ let pod: ProxyPod;
 
 /** Router needs the clear-text password on port 3308, and drivers send it only over TLS. */
 const through = (port: number): Door => ({
-  ...{ host: pod.host, port },
+  host: pod.host,
+  port,
   ...(port === PROXY_PORTS.split && { ssl: { rejectUnauthorized: false } }),
 });
 const split = (): Promise<Connection> => connected(through(PROXY_PORTS.split));

@@ -66,8 +66,13 @@ beforeAll(async () => {
   const [key, data] = [join(directory, "key"), join(directory, "volume")];
   writeFileSync(key, "ab".repeat(32));
   const archive = Archive.start({
-    ...{ directory: join(directory, "archive"), home: directory, port: near.port, key, clusterId: IDS.a },
-    ...{ password: ACCOUNTS.system.password, tls: join(directory, "agent-tls") },
+    directory: join(directory, "archive"),
+    home: directory,
+    port: near.port,
+    key,
+    clusterId: IDS.a,
+    password: ACCOUNTS.system.password,
+    tls: join(directory, "agent-tls"),
   });
   ends.push(() => archive.kill());
   const store = { kind: "directory", path: join(directory, "store") } as const;

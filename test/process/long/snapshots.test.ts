@@ -40,8 +40,11 @@ beforeAll(async () => {
     return endpoint && { host: endpoint.ip, port: PORTS.mysql };
   });
   archive = Archive.start({
-    ...{ directory: join(cluster.directory, "archive"), home: cluster.directory, port: service.port },
-    ...{ clusterId: cluster.intent.clusterId, password: ACCOUNTS.system.password },
+    directory: join(cluster.directory, "archive"),
+    home: cluster.directory,
+    port: service.port,
+    clusterId: cluster.intent.clusterId,
+    password: ACCOUNTS.system.password,
     tls: join(cluster.directory, "agent-tls"),
   });
 });
@@ -103,7 +106,11 @@ function bringLogsAhead(taken: string): void {
 
 async function rowsOn(volume: string, net: number): Promise<number> {
   const restored = await Cluster.start({
-    ...{ net, template: true, members: 1, restored: volume, clusterId: NEW_ID },
+    net,
+    template: true,
+    members: 1,
+    restored: volume,
+    clusterId: NEW_ID,
     ...PATIENT,
   });
   try {
@@ -139,7 +146,8 @@ test("a snapshot restores exactly its own transactions when its binary logs are 
   const config: SnapshotConfig = {
     ...backupConfig(cluster, source, { store, uid: "33333333", scratch: taken }),
     path: backupPath(cluster.intent.clusterId, new Date(), "33333333", "snapshot"),
-    ...{ snapshot: "monday", takenOf: source.name },
+    snapshot: "monday",
+    takenOf: source.name,
   };
   const { gtids = "" } = await succeeds(startJob(cluster.directory, "snapshot", config));
   const held = parseGtidSet(gtids);

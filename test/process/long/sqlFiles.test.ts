@@ -46,7 +46,13 @@ async function run(sql: readonly SqlSource[], more: Partial<InitConfig> = {}): P
   const { username: owner, database } = ACCOUNTS.app;
   const mysqld = [mysqldScript(directory, mysqlPackage())];
   const config: InitConfig = {
-    ...{ data: data(), options: {}, database, owner, sql, mysqld, clients },
+    data: data(),
+    options: {},
+    database,
+    owner,
+    sql,
+    mysqld,
+    clients,
     ...more,
   };
   return startJob(directory, "init", config).ended;

@@ -27,8 +27,11 @@ const DAY_MS = 86_400_000;
 const validity = { notBefore: new Date(Date.now() - DAY_MS), notAfter: new Date(Date.now() + 30 * DAY_MS) };
 const NAME = "shop-primary.retail.svc";
 const request: LeafRequest = {
-  ...{ commonName: "shop.retail", dnsNames: [NAME], ipAddresses: ["127.0.9.11"] },
-  ...{ usages: ["server", "client"], ...validity },
+  commonName: "shop.retail",
+  dnsNames: [NAME],
+  ipAddresses: ["127.0.9.11"],
+  usages: ["server", "client"],
+  ...validity,
 };
 
 let lab: Lab;
@@ -103,8 +106,11 @@ async function python(ca: string): Promise<string> {
 /** Connects with ordinary, non-strict certificate verification. */
 const connect = (ca: string): Promise<Connection> =>
   createConnection({
-    ...{ host: member.host, port: member.port, ssl: { ca } },
-    ...{ user: "porpoise_repl", password: SECRETS.system.password },
+    host: member.host,
+    port: member.port,
+    ssl: { ca },
+    user: "porpoise_repl",
+    password: SECRETS.system.password,
   });
 
 describe("openssl verify", () => {

@@ -84,7 +84,11 @@ async function look(spec: MySQLClusterSpec): Promise<Partial<Observed>> {
   const cluster = sample(spec);
   const quorum = { voters: 3, needed: 2, alive: 3 };
   const instance: ObservedInstance = {
-    ...{ name: NAME, wanted: true, kind: "voter", group: "", target: { revision: "a", settled: true } },
+    name: NAME,
+    wanted: true,
+    kind: "voter",
+    group: "",
+    target: { revision: "a", settled: true },
     pod: { uid: "u", terminating: false, phase: "Running" },
     member: member(NAME, { role: "primary", quorum }),
   };

@@ -105,18 +105,26 @@ class Forms {
 
 /** A sample of the state that mysqld reports. */
 const snapshot = {
-  ...{
-    pid: 40,
-    version: "9.7.4",
-    serverUuid: CLUSTER,
-    executed: `${CLUSTER}:1-9`,
-    received: `${CLUSTER}:1-9`,
-  },
-  ...{ lagMs: 120, caughtUp: true, waiting: 0, readOnly: true, purged: `${CLUSTER}:1-3` },
-  ...{ membersPort: 3306, sourcePort: 3306, certificates: { mysqld: "5e1f" }, crowd: "All are taken" },
-  ...{ blocked: { by: "connection 5", since: 1_766_000_000_000 }, reservedNames: ["app/mysql"] },
+  pid: 40,
+  version: "9.7.4",
+  serverUuid: CLUSTER,
+  executed: `${CLUSTER}:1-9`,
+  received: `${CLUSTER}:1-9`,
+  lagMs: 120,
+  caughtUp: true,
+  waiting: 0,
+  readOnly: true,
+  purged: `${CLUSTER}:1-3`,
+  membersPort: 3306,
+  sourcePort: 3306,
+  certificates: { mysqld: "5e1f" },
+  crowd: "All are taken",
+  blocked: { by: "connection 5", since: 1_766_000_000_000 },
+  reservedNames: ["app/mysql"],
   options: { pending: false, refused: { max_connections: "Variable is read only" } },
-  ...{ accountsDue: true, isRootTaken: true, keyring: { closedBy: "3f2a", rotation: AT } },
+  accountsDue: true,
+  isRootTaken: true,
+  keyring: { closedBy: "3f2a", rotation: AT },
 };
 
 /** Collects Raft messages and member statuses from the release's simulation. */
@@ -129,8 +137,14 @@ function simulated(load: Load, { history, status, topology, simulation: [module,
   const lastFailover = { at: AT, term: 1, to: "shop-0.1", reason: "bootstrap", phasesMs: { voting: 9 } };
   const discarded = { at: AT, gtids: `${CLUSTER}:9`, how: "rewind", file: "a.sql" };
   const host = {
-    ...{ agentVersion: "0.1.0", pid: 7, rssBytes: 70_000_000, supervisorRssBytes: 9_000_000, snapshot },
-    ...{ certificates: "5e1f", unpublished: "no", wall: Date.parse(AT) },
+    agentVersion: "0.1.0",
+    pid: 7,
+    rssBytes: 70_000_000,
+    supervisorRssBytes: 9_000_000,
+    snapshot,
+    certificates: "5e1f",
+    unpublished: "no",
+    wall: Date.parse(AT),
     disk: { freeBytes: 5, totalBytes: 10, ownBytes: 3, formerBytes: 1 },
     bundle: { sha256: "ab", refused: "it does not start" },
     history: { ...emptyHistory, lastFailover, discarded },

@@ -204,7 +204,8 @@ export const BY_WEBHOOK: readonly Case[] = [
     namespace: "retail",
     there: [cluster({ allowedNamespaces: ["retail"] }, { name: "open", namespace: "platform" })],
     create: of("MySQLUser", {
-      ...{ cluster: "open", clusterNamespace: "platform" },
+      cluster: "open",
+      clusterNamespace: "platform",
       grants: [{ scope: "*.*", preset: "cdc" }],
     }),
     says: "spec.grants[0].scope: requires a namespace that the cluster trusts; got *.*. Limit the scope to application databases, or add retail to trustedNamespaces of platform/open.",
@@ -364,7 +365,9 @@ export const BY_WEBHOOK: readonly Case[] = [
   {
     there: [
       {
-        ...{ kind: "MySQLBackupStore", name: "shared", namespace: "platform" },
+        kind: "MySQLBackupStore",
+        name: "shared",
+        namespace: "platform",
         spec: { gcs: { bucket: "mysql" } },
       },
     ],

@@ -168,9 +168,14 @@ export class World {
     const standing = this.standingOf(node);
     const inside = standing === "in" ? node.group : undefined;
     return {
-      ...{ from: node.id, term: node.term, standing, asks: node.asks, agreedTo: node.agreedTo },
+      from: node.id,
+      term: node.term,
+      standing,
+      asks: node.asks,
+      agreedTo: node.agreedTo,
       ...(node.isCopying ? { isCopying: true } : { has: node.has }),
-      ...{ group: node.last, lists: inside?.members.map(({ id }) => id) },
+      group: node.last,
+      lists: inside?.members.map(({ id }) => id),
     };
   }
 

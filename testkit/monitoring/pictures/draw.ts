@@ -80,7 +80,11 @@ function panelOf(panel: DrawnPanel, at: number, sheet: Sheet): string[] {
     ];
   const frame = shape("rect", { ...box, rx: 3, fill: "#ffffff", stroke: LINE });
   const title = text(fitted(panel.title, box.width - 16, 1.2), {
-    ...{ x: box.x + 8, y: box.y + 18, fill: INK, "font-size": 12, "font-weight": 600 },
+    x: box.x + 8,
+    y: box.y + 18,
+    fill: INK,
+    "font-size": 12,
+    "font-weight": 600,
   });
   const series = sheet.series.get(at) ?? [];
   const inner = { x: box.x + 8, y: box.y + 26, width: box.width - 16, height: box.height - 32 };
@@ -127,11 +131,12 @@ function figures(
     if (options?.textMode === "name" || series.length === 1)
       return [
         text(options?.textMode === "name" ? name : value, {
-          ...{ x: inner.x + inner.width / 2, y: middle, "text-anchor": "middle" },
-          ...{
-            ...big,
-            "font-size": Math.min(size, (inner.width / Math.max(name.length, value.length)) * 1.7),
-          },
+          x: inner.x + inner.width / 2,
+          y: middle,
+          "text-anchor": "middle",
+
+          ...big,
+          "font-size": Math.min(size, (inner.width / Math.max(name.length, value.length)) * 1.7),
         }),
       ];
     return [
@@ -154,7 +159,9 @@ const AXIS = 58;
 function lines(series: readonly Series[], { inner, unit, sheet }: Lines): string[] {
   const legend = legendOf(series, inner.width);
   const plot = {
-    ...{ x: inner.x + AXIS, y: inner.y + 6, width: inner.width - AXIS - 4 },
+    x: inner.x + AXIS,
+    y: inner.y + 6,
+    width: inner.width - AXIS - 4,
     height: inner.height - 26 - legend.length * LEGEND_LINE,
   };
   const [most, step] = scaleOf(
@@ -168,7 +175,11 @@ function lines(series: readonly Series[], { inner, unit, sheet }: Lines): string
   const grid = marks.flatMap((value) => [
     shape("line", { x1: plot.x, x2: plot.x + plot.width, y1: yOf(value), y2: yOf(value), stroke: LINE }),
     text(written(value, unit, toMs), {
-      ...{ x: plot.x - 5, y: yOf(value) + 4, fill: PALE, "font-size": 10, "text-anchor": "end" },
+      x: plot.x - 5,
+      y: yOf(value) + 4,
+      fill: PALE,
+      "font-size": 10,
+      "text-anchor": "end",
     }),
   ]);
   const times = [0.05, 0.35, 0.65, 0.95].map((part) => {
@@ -185,7 +196,10 @@ function lines(series: readonly Series[], { inner, unit, sheet }: Lines): string
   const curves = series.map(({ points }, at) =>
     shape("polyline", {
       points: points.map(([s, value]) => `${xOf(s * 1_000).toFixed(1)},${yOf(value).toFixed(1)}`).join(" "),
-      ...{ fill: "none", stroke: colour(at), "stroke-width": 1.4, "stroke-linejoin": "round" },
+      fill: "none",
+      stroke: colour(at),
+      "stroke-width": 1.4,
+      "stroke-linejoin": "round",
     }),
   );
   const under = plot.y + plot.height + 28;
